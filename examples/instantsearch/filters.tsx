@@ -1,21 +1,28 @@
-import type { SubmitEvent } from "react";
-import { ClearRefinements, Menu, RefinementList, useInstantSearch, useRange } from "react-instantsearch";
+import { type SubmitEvent, useEffect, useRef } from "react";
+import { ClearRefinements, Menu, RefinementList, useCurrentRefinements, useInstantSearch, useRange } from "react-instantsearch";
 
 /** On a phone, the filters begin folded, so that the hits are near the search box. */
 const wide = matchMedia("(width >= 45rem)").matches;
 
+const showMore = {
+  showMore: true,
+  showMoreLimit: 100,
+  translations: { showMoreButtonText: ({ isShowingMore }: { isShowingMore: boolean }) => (isShowingMore ? "Show fewer" : "Show the top 100") },
+};
+
 export function Filters() {
+  const chosen = useCurrentRefinements().items.flatMap((item) => item.refinements).length;
   const { error } = useInstantSearch({ catchError: true });
   return (
     <aside className={error ? "failed" : ""}>
       <details open={wide}>
-        <summary>Filters</summary>
+        <summary>Filters{chosen > 0 && ` (${chosen})`}</summary>
         <h2>Department</h2>
-        <Menu attribute="category.parent.name" limit={8} showMore showMoreLimit={100} />
+        <Menu attribute="category.parent.name" limit={8} {...showMore} />
         <h2>Category</h2>
-        <RefinementList attribute="category.name" limit={6} showMore showMoreLimit={100} />
+        <RefinementList attribute="category.name" limit={6} {...showMore} />
         <h2>Tags</h2>
-        <RefinementList attribute="tags" operator="and" limit={6} showMore showMoreLimit={100} />
+        <RefinementList attribute="tags" operator="and" limit={6} {...showMore} />
         <h2>Price</h2>
         <Price />
       </details>
@@ -28,8 +35,10 @@ export function Filters() {
 function Price() {
   const { range } = useRange({ attribute: "price", precision: 2 });
   const { indexUiState, setIndexUiState } = useInstantSearch();
-  const chosen = indexUiState.range?.price ?? ":";
-  const [from, to] = chosen.split(":");
+  const chosen: unknown = indexUiState.range?.price; // from the URL
+  const [from, to] = typeof chosen === "string" ? chosen.split(":").map((text) => (Number.isFinite(Number(text)) ? text : "")) : [];
+  const form = useRef<HTMLFormElement>(null);
+  useEffect(() => form.current?.reset(), [from, to]);
   const submit = (event: SubmitEvent<HTMLFormElement>) => {
     event.preventDefault();
     const values = new FormData(event.currentTarget);
@@ -37,10 +46,10 @@ function Price() {
   };
   const input = { type: "number", min: 0, step: "any", className: "ais-RangeInput-input" };
   return (
-    <form className="price" onSubmit={submit}>
-      <input key={`from ${from}`} {...input} name="from" aria-label="Lowest price" defaultValue={from} placeholder={String(range.min ?? "")} />
+    <form ref={form} className="price" onSubmit={submit}>
+      <input {...input} name="from" aria-label="Lowest price" defaultValue={from ?? ""} placeholder={String(range.min ?? "")} />
       to
-      <input key={`to ${to}`} {...input} name="to" aria-label="Highest price" defaultValue={to} placeholder={String(range.max ?? "")} />
+      <input {...input} name="to" aria-label="Highest price" defaultValue={to ?? ""} placeholder={String(range.max ?? "")} />
       <button className="ais-RangeInput-submit">Go</button>
     </form>
   );

@@ -41,7 +41,9 @@ func useSearchExample(s *shopper) {
 	s.fill("Highest price", "49.90")
 	s.press("Enter")
 	s.seeProducts("price <= 49.90")
+	s.await(`document.activeElement.value === "49.9"`)
 	s.activate("Clear filters")
+	s.await(`document.querySelector("[name=to]").value === ""`)
 	s.seeProducts("true")
 
 	release := s.refuse("/search")
@@ -67,14 +69,16 @@ func openWrongURLs(s *shopper) {
 		s.call("Page.navigate", object{"url": site + "/?" + query})
 		s.await("!window.stale")
 	}
-	for _, page := range []string{"600", "-1", "abc"} {
-		open("product_page[page]=" + page)
+	for _, wrong := range []string{"[page]=600", "[page]=-1", "[page]=abc", "[range][price][0]=1", "[range][price]=abc:def", "[query][a]=b"} {
+		open("product_page" + wrong)
 		s.seeProducts("true")
 	}
-	open("product_page[query]=qqqq&product_page[menu][category.parent.name]=Home&product_page[refinementList][tags][0]=sale")
+	open("product_page[query]=qqqq&product_page[menu][category.parent.name]=Home&product_page[refinementList][tags][0]=sale" +
+		"&product_page[refinementList][tags][1]=%5C-80C")
 	s.seeProducts("false")
 	s.see(".ais-Menu-item--selected", "Home0")
-	s.see(".ais-RefinementList-item--selected", "sale0")
+	s.see(".ais-RefinementList-item--selected", "sale0", "-80C0")
+	s.see("summary", "Filters (3)")
 }
 
 // clearAutocomplete searches and clears. Each time, both widgets send a search at once.

@@ -143,7 +143,7 @@ func outliveDaemon(v *visitor) {
 }
 
 // applyWholeBatches passes events to live.js that a daemon sends only rarely: a batch that is cut off, a resumed
-// result, and a final refusal.
+// result, and a final refusal. A second stream is silent.
 func applyWholeBatches(v *visitor) {
 	got := v.read(`import("/live.js").then(async ({ follow }) => {
 		const opened = Promise.withResolvers(), calls = [];
@@ -160,9 +160,15 @@ func applyWholeBatches(v *visitor) {
 		send("remove", { id: "a" }); put("c"); source.onerror();
 		send("start", { ids: ["a", "d"] }); put("d"); send("unknown"); send("current");
 		send("problem", { status: 403 });
+		const setTimer = setTimeout, silence = Promise.withResolvers();
+		window.setTimeout = (action, delay) => (delay === 45000 ? silence.resolve(action) : undefined);
+		const stop = follow({ ticket: async () => "", onState: (state) => calls.push(state) });
+		(await silence.promise)();
+		window.setTimeout = setTimer;
+		stop();
 		return calls.join(" ");
 	})`)
-	if want := "connecting [a,b] reconnecting [a,d] close [] ended"; got != want {
+	if want := "connecting [a,b] reconnecting [a,d] close [] ended connecting close reconnecting close"; got != want {
 		v.Errorf("the calls are %q, want %q", got, want)
 	}
 }

@@ -189,6 +189,7 @@ const defects = painted + `.then(() => axe.run({ resultTypes: ["violations"], pr
 
 // conventions is a script that lists where a screen of the console breaks a rule that holds for all of them.
 const conventions = `[
+	document.querySelector(".terminal") && ![...document.querySelectorAll("main *")].at(-1).closest(".terminal") && "the commands are not last",
 	[...document.querySelectorAll("body *:not(.warn, .warn *)")].find((e) => {
 		const { color, backgroundColor, borderTopColor, stroke } = getComputedStyle(e);
 		return [color, backgroundColor, borderTopColor, stroke].some((value) => {

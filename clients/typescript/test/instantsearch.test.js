@@ -98,7 +98,7 @@ test("what cannot be served is refused before any request", async () => {
     [{ facetQuery: "a", tagFilters: ["new"] }, /does not support tagFilters, facetQuery/],
     [{ attributesToRetrieve: ["*", "-secret"] }, /cannot exclude a path/],
     [{ facetFilters: ["brand:A<score=2>"] }, /does not support scores/],
-    [{ query: 5 }, /query: want a string/],
+    [{ filters: 5 }, /filters: want a string/],
     [{ facetFilters: ["brand"] }, /want attribute:value/],
     [{ facetFilters: [[["a:b"]]] }, /facetFilters: want a list/],
     [{ numericFilters: ["price"] }, /want a comparison/],

@@ -2,6 +2,8 @@
 
 const refusedForGood = (status) => [403, 404, 422].includes(status);
 
+const silenceMax = 45000; // milliseconds; the daemon sends an event at least every 15 seconds
+
 /**
  * Keeps the result of a live query current, and returns a function that stops.
  *
@@ -28,8 +30,13 @@ export function follow({ ticket, onResult, onState }) {
 
   function listen(url) {
     let batch = null; // the next result, while its events arrive
-    const on = (name, handle) => source.addEventListener(name, (event) => handle(JSON.parse(event.data)));
+    const on = (name, handle) =>
+      source.addEventListener(name, (event) => {
+        after(silenceMax, connectLater);
+        handle(JSON.parse(event.data));
+      });
     source = new EventSource(url);
+    after(silenceMax, connectLater);
     on("start", ({ ids }) => (batch = new Map(ids.filter((id) => result.has(id)).map((id) => [id, result.get(id)]))));
     on("put", ({ id, document }) => (batch ??= new Map(result)).set(id, document));
     on("remove", ({ id }) => (batch ??= new Map(result)).delete(id));
@@ -55,7 +62,13 @@ export function follow({ ticket, onResult, onState }) {
   function connectLater() {
     source?.close();
     onState("reconnecting");
-    timer = setTimeout(connect, Math.random() * Math.min(250 * 2 ** failures++, 5000));
+    after(Math.random() * Math.min(250 * 2 ** failures++, 5000), connect);
+  }
+
+  /** Replaces the timer. */
+  function after(milliseconds, action) {
+    clearTimeout(timer);
+    timer = setTimeout(action, milliseconds);
   }
 
   function end(detail) {

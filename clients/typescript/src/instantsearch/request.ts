@@ -93,13 +93,14 @@ export function readRequest(request: SearchRequest, views: ReadonlyMap<string, V
     attributesToRetrieve = ["*"], facet, facetQuery, maxFacetHits, ...rest
   }: Record<string, unknown> = { ...beside, ...params };
   refuseOthers(type === "facet" ? rest : { ...rest, facet, facetQuery, maxFacetHits });
+  const typed = typeof query === "string" || typeof query === "number" ? String(query) : ""; // a URL can make it an object
   const search: Search = {
     index: indexName,
     view,
     options: views.get(view) ?? {},
     sort: sort?.split(","),
-    query: text("query", query),
-    text: beginningOf(text("query", query)),
+    query: typed,
+    text: beginningOf(typed),
     searched: texts("restrictSearchableAttributes", restrictSearchableAttributes),
     clauses: [...textClauses(text("filters", filters)), ...facetClauses(facetFilters), ...numericClauses(numericFilters)],
     facets: [...new Set(texts("facets", typeof facets === "string" ? [facets] : facets))],
