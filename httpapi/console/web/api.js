@@ -77,7 +77,10 @@ export async function runJob(method, path, progressPath = path.split("?")[0]) {
   let job = await request(method, path);
   while (job.state === "running") {
     await sleep(300);
-    job = await request("GET", progressPath).catch((error) => (isTemporary(error) ? job : Promise.reject(error)));
+    job = await request("GET", progressPath).catch((error) => {
+      if (isTemporary(error)) return job;
+      throw error.code === "job_not_found" ? new Error("The daemon has restarted, so the result is unknown.") : error;
+    });
   }
   if (job.state !== "failed") return job;
   throw new Error([job, ...Object.values(job.sinks ?? {})].flatMap((part) => part.error ?? []).join("\n"));

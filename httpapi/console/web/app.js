@@ -93,7 +93,7 @@ function Frame({ live, frozen, setFrozen }) {
   }, [address]);
   const [tone, word] = connectionOf(beat, frozen);
   const screen = () =>
-    html`<${Screen} key=${address} ...${{ entries, segments, params, status, rates, views, problems, overview }} />`;
+    html`<div class="loaded" key=${address}><${Screen} ...${{ entries, segments, params, status, rates, views, problems, overview }} /></div>`;
   return html`
     <div class="frame">
       <${Menu} entries=${entries} current=${segments[0] || entries[0]?.name} ...${{ status, problems }} />

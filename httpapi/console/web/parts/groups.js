@@ -46,6 +46,9 @@ function barColumn(groups, measure) {
   return { title: `${measure.title}, drawn`, cell };
 }
 
+/** Returns a mean without the digits that nobody reads. Those before the point all stay. */
+const shortened = (mean) => (Math.abs(mean) < 1e8 ? Number(mean.toPrecision(8)) : Math.round(mean));
+
 const minutes = { minute: 1, "5minutes": 5, "15minutes": 15, hour: 60, day: 24 * 60, week: 7 * 24 * 60 };
 
 /** Returns the beginning of the next period. Times are in milliseconds. */
@@ -102,7 +105,7 @@ export function Groups({ answer, by, order, personal }) {
     title: `${member} of ${clip(path, 20)}`,
     numeric: true,
     cell: ({ stats: { [i]: stats } }) =>
-      cell(member === "avg" && stats.count ? Number(Number(plain(stats.avg)).toPrecision(8)) : stats[member], path),
+      cell(member === "avg" && stats.count ? shortened(Number(plain(stats.avg))) : stats[member], path),
   });
   const columns = [
     ...keys.map(({ path }) => ({ title: clip(path, 20), cell: (group) => cell(group.key[path], path) })),

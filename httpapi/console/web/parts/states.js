@@ -16,14 +16,15 @@ export const Loading = ({ children = "Loading…" }) => html`<p class="empty" ar
  */
 export function Loaded({ from: { data, error, received, loading, overdue }, children }) {
   const known = useOutdated();
-  if (!data) return error ? html`<${Failure} error=${error} />` : html`<${Loading} />`;
-  const outdated = !loading && Boolean(error || overdue);
-  return html`
+  const outdated = Boolean(data && !loading && (error || overdue));
+  const content = html`
     ${loading && html`<p class="notice busy loading" aria-busy="true">Loading…</p>`}
     ${outdated && !known && html`<${Outdated} error=${error} received=${received} />`}
     <div class="loaded ${loading ? "earlier" : ""} ${outdated ? "outdated" : ""}">
-      <${IsOutdated.Provider} value=${known || outdated}>${children(data)}<//>
+      <${IsOutdated.Provider} value=${known || outdated}>${data && children(data)}<//>
     </div>`;
+  // Preact can misplace the neighbours of a component whose number of elements changes, so this one has one.
+  return html`<div class="loaded">${data ? content : error ? html`<${Failure} error=${error} />` : html`<${Loading} />`}</div>`;
 }
 
 function Outdated({ error, received }) {

@@ -20,6 +20,7 @@ export function Designer({ args: [name], views, status }) {
   const initial = views.find((view) => view.name === name)?.yaml;
   return html`
     <${Page} title="Designer" lead="Choose columns and joins. The daemon composes the preview from your data.">
+      <${Notes} notes=${name && !initial ? [`There is no view ${name}, so this is a new one.`] : []} />
       <${Jobs} jobs=${status.jobs.filter((job) => job.kind === "apply")} />
       <${Loaded} from=${catalog}>${(data) => html`<${Editor} ...${data} views=${views} initial=${initial} storageKey="lanternist.draft ${urlOf(`/${name ?? ""}`)}" />`}<//>
     <//>`;
