@@ -24,10 +24,12 @@ function notesOf({ lanternist, nbHits, hits }: SearchResult<unknown>): string[] 
 
 /** InstantSearch keeps the last hits after a failure, and has made-up ones before the first answer. Both are hidden. */
 export function Results() {
-  const { results, status, error, refresh } = useInstantSearch({ catchError: true });
+  const { results, status, error, refresh, indexUiState } = useInstantSearch({ catchError: true });
   const answer = "lanternist" in results ? (results as unknown as SearchResult<unknown>) : undefined;
+  // The status is idle after any answer, also one to an earlier keystroke.
+  const earlier = typeof indexUiState.query === "string" && indexUiState.query !== results.query;
   return (
-    <main aria-busy={status === "stalled" || undefined}>
+    <main aria-busy={status === "stalled" || (earlier && !error) || undefined}>
       {error && (
         <p role="alert">
           The search has failed: {error.message} <button onClick={refresh}>Try again</button>
