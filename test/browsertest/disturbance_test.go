@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// disturbance is what a proxy does with the requests whose path contains a text: it holds their answers, or refuses them.
+// disturbance is what a proxy does with the API requests whose path contains a text: it holds their answers, or refuses them.
 type disturbance struct {
 	part  string
 	ended chan struct{} // nil: the requests are refused
@@ -33,7 +33,7 @@ func (d *deployment) refuse(part string) (release func()) {
 func (d *deployment) disturbing(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		present := func() *disturbance {
-			if now := d.disturbed.Load(); now != nil && strings.Contains(r.URL.Path, now.part) {
+			if now := d.disturbed.Load(); now != nil && strings.Contains(r.URL.Path, now.part) && !strings.Contains(r.URL.Path, "/ui/") {
 				return now
 			}
 			return nil
