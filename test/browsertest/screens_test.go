@@ -223,6 +223,10 @@ func startAtTime(u *user) {
 	from := time.Now().In(time.FixedZone("", 330*60)).Format("2006-01-02 15:04:05.000000")
 	u.commit(`DO $$ BEGIN FOR n IN 140..191 LOOP UPDATE orders SET note = 'after' WHERE id = n; END LOOP; END $$`)
 	u.open("events", "Events")
+	u.fill("Type", "OrderPlaced") // an application may name a type with one word
+	u.press("Enter")
+	u.await(`location.hash === "#/events?type=OrderPlaced"`)
+	u.see("code", "--type OrderPlaced")
 	u.fill("Type", "orders")
 	u.fill("Table", "orders")
 	u.fill("From time", from)

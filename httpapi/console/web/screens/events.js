@@ -1,5 +1,5 @@
 import { html, useRef } from "../lib/preact-htm.min.js";
-import { query } from "../api.js";
+import { query, request } from "../api.js";
 import { clip, clock, moment, plain } from "../format.js";
 import { useResource } from "../hooks.js";
 import { go, link, submit } from "../route.js";
@@ -22,15 +22,19 @@ const columns = [
 
 const isWord = (text) => /^[^.*]+$/.test(text);
 
-/** Returns the values of the form as the API takes them. "orders" stands for its table, or for all of its types. */
-function completed(values) {
-  const [type, table] = [values.type.trim(), values.table.trim()];
-  return {
-    ...values,
-    from: moment(values.from),
-    type: isWord(type) ? `${type}.*` : type,
-    table: isWord(table) ? `public.${table}` : table,
-  };
+/** Returns "orders.*" for "orders", if that word only begins the names of types. Other types stay as they are. */
+async function completedType(type) {
+  if (!isWord(type)) return type;
+  // If the daemon does not answer, the list of events shows that.
+  const { types } = await request("GET", "/v1/event-types").catch(() => ({ types: [] }));
+  const names = types.map((known) => known.type);
+  return !names.includes(type) && names.some((name) => name.startsWith(`${type}.`)) ? `${type}.*` : type;
+}
+
+/** Opens the events that the form selects. A table without a schema is in public. */
+async function applyFilter(values) {
+  const [type, table] = [await completedType(values.type.trim()), values.table.trim()];
+  go(["events"], { ...values, from: moment(values.from), type, table: isWord(table) ? `public.${table}` : table });
 }
 
 /** The newest events as they happen, or the events from a time on. */
@@ -39,7 +43,7 @@ export function Events({ params, status }) {
   const flags = Object.entries(filter).flatMap(([name, value]) => (value ? [`--${name}`, value] : []));
   return html`
     <${Page} title="Events" lead="Row changes and declared events. Open one to see its causes and effects.">
-      <form class="row form" onSubmit=${submit((values) => go(["events"], completed(values)))}>
+      <form class="row form" onSubmit=${submit(applyFilter)}>
         <${Field} label="From time" name="from" initial=${filter.from} placeholder="03:15 or 2026-01-31 03:15" />
         <${Field} label="Type" name="type" initial=${filter.type} placeholder="order.*" />
         <${Field} label="Table" name="table" initial=${filter.table} placeholder="orders" />
@@ -52,7 +56,7 @@ export function Events({ params, status }) {
     <//>`;
 }
 
-/** The parameters after and before have the place at which the last page has ended. to ends a transaction. */
+/** `after` and `before` name the last event of the previous page. `to` is the position at which the list ends. */
 function Feed({ filter: { from: time, ...filter }, asked, asked: { text, after, before, to }, journal }) {
   const from = after || time;
   const list = useRef();
