@@ -116,13 +116,17 @@ func (r *jobs) changing(view string) bool {
 	return false
 }
 
-// list returns all jobs, ordered by their start.
+// list returns all jobs with their phases, ordered by their start.
 func (r *jobs) list() []wire.Job {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	all := make([]wire.Job, 0, len(r.last))
 	for _, j := range r.last {
-		all = append(all, j.status())
+		status, detail := j.snapshot()
+		if j.phase != nil && status.State == wire.JobRunning {
+			status.Phase = j.phase(detail)
+		}
+		all = append(all, status)
 	}
 	sortJobs(all)
 	return all
@@ -203,10 +207,7 @@ func (j *job) finish(err error) {
 
 // status returns the state and progress of the job.
 func (j *job) status() wire.Job {
-	status, detail := j.snapshot()
-	if j.phase != nil && status.State == wire.JobRunning {
-		status.Phase = j.phase(detail)
-	}
+	status, _ := j.snapshot()
 	return status
 }
 

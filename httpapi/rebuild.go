@@ -188,7 +188,7 @@ func (c change) plan(view string, targets map[string]reads.Projector, allowMissi
 	}
 }
 
-// earliestStep returns the step of the sink that has come least far, or "" if none has a change in progress.
+// earliestStep returns the step of the slowest sink, or "" if no sink has a change in progress.
 func earliestStep(targets map[string]reads.Projector) string {
 	earliest, place := "", math.MaxInt
 	for _, p := range targets {
