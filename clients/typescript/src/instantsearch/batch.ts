@@ -2,7 +2,7 @@
 
 import type { Lanternist } from "../client.js";
 import type { SearchPage } from "../envelopes.js";
-import { chosenValue, type Clause } from "./clauses.js";
+import { chosenValue, type Clause, widgetTerms } from "./clauses.js";
 import { highlightResult } from "./highlight.js";
 import { type AnyQuery, matchesOf, type Search } from "./request.js";
 import { isRefusal, withoutUnfitValues } from "./unfit.js";
@@ -91,7 +91,7 @@ async function answerPlan(api: Lanternist, { search, widened }: Plan): Promise<P
   }
 }
 
-/** Counts the facets that do not fit into one search with further ones. */
+/** Runs one search for every facetsMax facets, and merges the answers. */
 async function runInParts(api: Lanternist, search: Search, widened: string[]): Promise<Page> {
   if (search.facets.length <= facetsMax) return run(api, search, widened);
   const [first, rest] = await Promise.all([
@@ -140,7 +140,7 @@ function orderOf(names: readonly string[], counted: readonly { field: string }[]
 
 /** Returns the counts of a facet. A widget cannot choose the empty text, and hides a chosen value that has no count. */
 function countsOf({ clauses }: Search, field: string, values: readonly { value: unknown; count: number }[]): Record<string, number> {
-  const chosen = clauses.flatMap(({ terms, ofWidget }) => (ofWidget ? terms : [])).filter((term) => term.field === field);
+  const chosen = widgetTerms(clauses).filter((term) => term.field === field);
   const counts = new Map(values.map(({ value, count }) => [String(value), count]));
   for (const value of chosen.flatMap((term) => chosenValue(term) ?? [])) counts.set(value, counts.get(value) ?? 0);
   counts.delete("");

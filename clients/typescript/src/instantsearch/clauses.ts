@@ -33,6 +33,11 @@ export function filterOf(clauses: readonly Clause[]): AnyFilter[] {
   });
 }
 
+/** Returns the terms that widgets have set. */
+export function widgetTerms(clauses: readonly Clause[]): Term[] {
+  return clauses.flatMap(({ terms, ofWidget }) => (ofWidget ? terms : []));
+}
+
 /** Returns the value that a term asks for, if it is an equality. */
 export function chosenValue({ condition, negated }: Term): string | undefined {
   return typeof condition === "string" && !negated ? condition : undefined;

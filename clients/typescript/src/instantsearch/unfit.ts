@@ -2,7 +2,7 @@
 
 import type { Lanternist } from "../client.js";
 import { ProblemError } from "../errors.js";
-import { filterOf, type Term } from "./clauses.js";
+import { filterOf, type Term, widgetTerms } from "./clauses.js";
 import type { Search } from "./request.js";
 
 export function isRefusal(error: unknown): boolean {
@@ -13,8 +13,8 @@ export function isRefusal(error: unknown): boolean {
 const triedMax = 8;
 
 /**
- * Returns the search without the values of widgets that their fields cannot have. No document has such a value.
- * It returns undefined if there are none, so that the refusal has another cause.
+ * Finds the values of widgets that do not fit their fields, and returns a search in which these match no document.
+ * It returns undefined if all values fit. The refusal then has another cause.
  */
 export async function withoutUnfitValues(api: Lanternist, search: Search): Promise<Search | undefined> {
   const accepts = (term: Term) =>
@@ -27,7 +27,7 @@ export async function withoutUnfitValues(api: Lanternist, search: Search): Promi
     );
   const exists = ({ field }: Term, negated: boolean): Term => ({ field, condition: { exists: true }, negated });
   const unfit = new Set<Term>();
-  for (const term of search.clauses.flatMap(({ terms, ofWidget }) => (ofWidget ? terms : [])).slice(0, triedMax)) {
+  for (const term of widgetTerms(search.clauses).slice(0, triedMax)) {
     if (!(await accepts(term)) && (await accepts(exists(term, false)))) unfit.add(term);
   }
   if (unfit.size === 0) return undefined;
