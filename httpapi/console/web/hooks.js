@@ -87,7 +87,7 @@ export function useResource(path, { every = 3000, version, keep, read } = {}) {
   return { ...shown, reload: () => setRound({}) };
 }
 
-/** Returns the one of several resources whose state is the worst. It leaves out those without a path. */
+/** Returns a resource that has no data yet, or else one that is outdated, or else the first. */
 export const worstOf = (...all) =>
   all.find((r) => !r.data && (r.error || r.loading)) ?? all.find((r) => r.error || r.overdue) ?? all[0];
 

@@ -48,7 +48,7 @@ function optionsFor(element, format, least, point) {
   return {
     width: element.clientWidth,
     height,
-    padding: [8, 34, 0, 0], // half of the widest label,
+    padding: [8, 34, 0, 0], // half of the widest label
     legend: { show: false },
     cursor: { y: false, drag: { x: false } },
     hooks: { setCursor: [(plot) => point(plot.cursor.idx)] },

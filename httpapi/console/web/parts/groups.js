@@ -46,7 +46,7 @@ function barColumn(groups, measure) {
   return { title: `${measure.title}, drawn`, cell };
 }
 
-/** Returns a mean without the digits that nobody reads. Those before the point all stay. */
+/** Rounds a mean to eight digits, but keeps all digits before the point. */
 const shortened = (mean) => (Math.abs(mean) < 1e8 ? Number(mean.toPrecision(8)) : Math.round(mean));
 
 const minutes = { minute: 1, "5minutes": 5, "15minutes": 15, hour: 60, day: 24 * 60, week: 7 * 24 * 60 };
@@ -70,7 +70,7 @@ function withGaps(times, period) {
   return all;
 }
 
-/** Returns one line for each value of the other keys, the largest first. The key axis is a period. */
+/** Returns one line for each value of the other keys, the largest first. `axis` is the key that has a period. */
 function linesOf(groups, keys, axis, measure, complete) {
   const [{ path, period }, others] = [axis, keys.filter((key) => key !== axis)];
   const timeOf = (group) => Date.parse(group.key[path]);

@@ -15,7 +15,7 @@ const indexOf = (place) => Number(place.split("-")[1] ?? 0);
 
 const precedes = (a, b) => (offsetOf(a) === offsetOf(b) ? indexOf(a) < indexOf(b) : offsetOf(a) < offsetOf(b));
 
-/** Returns the value of the parameter from with which a search reads an offset first. */
+/** Returns a value for the parameter from. A search with it begins with the event at the offset. */
 export const justBefore = (offset) => `${offsetOf(offset) - 1n}-end`;
 
 /** Returns the address of an event. Most ids do not say where their event is, so the address does. */

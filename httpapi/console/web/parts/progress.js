@@ -29,7 +29,7 @@ export function Parked({ of: { parked, projector } }) {
   return parked ? html`<a href=${link(["letters"], { projector })}>${number(parked)}</a>` : "0";
 }
 
-/** The bar moves only while the rest is known, so it is never full before the work ends. */
+/** The bar has a value only while done is below the total, so it is never full before the job ends. */
 function Job({ kind, subject, phase, done, total, unit, left_seconds: left }) {
   const measured = done < total;
   const amount = measured ? `${number(done)} of ${measure(total, unit)}` : !phase && measure(done, unit);
