@@ -33,7 +33,7 @@ func newMoto(ctx context.Context, h *servers.Host) (*servers.Daemon, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", servers.ErrUnavailable, err)
 	}
-	libraries, err := h.CachedFolder("moto-"+MotoVersion, func(to string) error {
+	libraries, err := h.CachedFolder("moto-"+MotoVersion+"-"+filepath.Base(python), func(to string) error {
 		h.Progress("installing moto " + MotoVersion + " with pip (85 MiB, once)")
 		args := []string{"-m", "pip", "install", "-q", "--no-deps", "--only-binary=:all:", "--target", to, "moto==" + MotoVersion}
 		return h.Run(ctx, exec.Command(python, append(args, motoNeeds...)...))
@@ -53,7 +53,8 @@ func newMoto(ctx context.Context, h *servers.Host) (*servers.Daemon, error) {
 	})
 }
 
-// findPython returns a Python with pip that the services' user can run.
+// findPython returns a Python with pip that the services' user can run. It follows links, because that user may not reach
+// them. The file's name then has the version, on which installed libraries depend.
 func findPython(ctx context.Context, acc *servers.Account) (string, error) {
 	reasons := []error{errors.New("no Python with pip")}
 	for _, name := range []string{"python3", "/usr/local/bin/python3", "/usr/bin/python3"} {
@@ -62,12 +63,12 @@ func findPython(ctx context.Context, acc *servers.Account) (string, error) {
 			reasons = append(reasons, err)
 			continue
 		}
-		if out, err := exec.CommandContext(ctx, path, "-m", "pip", "--version").CombinedOutput(); err != nil {
-			reasons = append(reasons, fmt.Errorf("%s: %w: %s", path, err, out))
-		} else if real, err := filepath.EvalSymlinks(path); err != nil || !acc.CanReach(real) {
+		if real, err := filepath.EvalSymlinks(path); err != nil || !acc.CanReach(real) {
 			reasons = append(reasons, fmt.Errorf("%s cannot be reached by user %s", path, acc.Name))
+		} else if out, err := exec.CommandContext(ctx, real, "-m", "pip", "--version").CombinedOutput(); err != nil {
+			reasons = append(reasons, fmt.Errorf("%s: %w: %s", path, err, out))
 		} else {
-			return path, nil
+			return real, nil
 		}
 	}
 	return "", errors.Join(reasons...)

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net/http"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -80,7 +81,7 @@ func (p *PatroniCluster) install(ctx context.Context) (err error) {
 	if p.python, err = findPython(ctx, p.host.Account); err != nil {
 		return err
 	}
-	p.libraries, err = p.host.CachedFolder("patroni-"+PatroniVersion, func(to string) error {
+	p.libraries, err = p.host.CachedFolder("patroni-"+PatroniVersion+"-"+filepath.Base(p.python), func(to string) error {
 		p.host.Progress("installing Patroni " + PatroniVersion + " with pip (once)")
 		args := []string{"-m", "pip", "install", "-q", "--no-deps", "--target", to, "patroni==" + PatroniVersion}
 		return p.host.Run(ctx, exec.Command(p.python, append(args, patroniNeeds...)...))
