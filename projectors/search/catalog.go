@@ -106,7 +106,7 @@ func addLeaf(index *query.Index, path, typ string, at query.Nesting, m map[strin
 	}
 	index.Fields[path] = f
 	if typ == "flattened" {
-		index.Open = append(index.Open, f)
+		f.Object, index.Open = path, append(index.Open, f)
 	}
 }
 

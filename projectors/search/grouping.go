@@ -127,17 +127,7 @@ func (g *grouping) addTo(aggs object) {
 		root = object{"composite": object{"size": g.size(), "sources": sources}}
 	}
 	root["aggs"], aggs[groupsName] = g.tree(g.levels, false), root
-	var ignored []object
-	for _, f := range g.KeyFields {
-		clause := ignoredClause(f)
-		if f.Keyed && g.plan.Fields.Numbers {
-			n := numbersOf(f)
-			n.path = longMark + n.path
-			clause = nestedClause(n.list, n.element())
-		}
-		ignored = append(ignored, clause)
-	}
-	aggs[ignoredName] = object{"filter": object{"bool": object{"should": ignored}}}
+	aggs[ignoredName] = object{"filter": g.plan.ignoredClause(g.KeyFields...)}
 }
 
 func direction(descending bool) string {

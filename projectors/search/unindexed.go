@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -31,7 +32,9 @@ func (s *Store) CheckIndexed(ctx context.Context, q query.Query) (notes []string
 			notes = append(notes, what+"; its facet lacks that value")
 			continue
 		}
-		if q.Restriction == nil {
+		if q.Restriction == nil && f.Object != "" {
+			what += "; leave such documents out with another filter, or give the view a computed field without that value"
+		} else if q.Restriction == nil {
 			what += fmt.Sprintf("; add the filter -%s:%s to leave such documents out, or give the view a computed field without that value", query.IgnoredField, f.Exact)
 		}
 		return nil, fmt.Errorf("%w: %s", query.ErrBadQuery, what)
@@ -71,15 +74,18 @@ func comparedFields(filters ...query.PlannedFilter) (fields []*query.Field) {
 // need one request after each refresh.
 func (s *Store) lacking(ctx context.Context, p *plan, fields []*query.Field) ([]*query.Field, error) {
 	now := s.visible.changes()
-	fields = slices.DeleteFunc(fields, func(f *query.Field) bool {
-		at, _ := s.whole.Load(f.Exact)
-		return !f.Lossy || at == now
-	})
-	anywhere, err := s.withIgnored(ctx, p, fields, nil)
+	outer := func(f *query.Field) *query.Field { return cmp.Or(s.fields.Fields[f.Object], f) } // an object stands for its paths
+	var unknown []*query.Field
+	for _, f := range fields {
+		if at, _ := s.whole.Load(outer(f).Exact); f.Lossy && at != now && !slices.Contains(unknown, outer(f)) {
+			unknown = append(unknown, outer(f))
+		}
+	}
+	anywhere, err := s.withIgnored(ctx, p, unknown, nil)
 	if err != nil {
 		return nil, err
 	}
-	for _, f := range fields {
+	for _, f := range unknown {
 		if !slices.Contains(anywhere, f) {
 			s.whole.Store(f.Exact, now)
 		}
@@ -91,9 +97,10 @@ func (s *Store) lacking(ctx context.Context, p *plan, fields []*query.Field) ([]
 	for _, c := range p.Conditions() {
 		must, not := allClauses([]query.PlannedFilter{c}, false)
 		holds := object{"bool": object{"filter": must, "must_not": not}}
-		conditions = append(conditions, object{"bool": object{"should": []object{holds, ignoredClause(comparedFields(c)...)}}})
+		conditions = append(conditions, object{"bool": object{"should": []object{holds, p.ignoredClause(comparedFields(c)...)}}})
 	}
-	return s.withIgnored(ctx, p, anywhere, append(conditions, p.granting(object{"match_all": object{}})))
+	fields = slices.DeleteFunc(fields, func(f *query.Field) bool { return !f.Lossy || !slices.Contains(anywhere, outer(f)) })
+	return s.withIgnored(ctx, p, fields, append(conditions, p.granting(object{"match_all": object{}})))
 }
 
 // withIgnored returns those of some fields that lack a value in a document which meets the conditions.
@@ -103,9 +110,9 @@ func (s *Store) withIgnored(ctx context.Context, p *plan, fields []*query.Field,
 	}
 	aggs := object{}
 	for i, f := range fields {
-		aggs[strconv.Itoa(i)] = object{"filter": ignoredClause(f)}
+		aggs[strconv.Itoa(i)] = object{"filter": p.ignoredClause(f)}
 	}
-	clause := object{"bool": object{"filter": append(conditions, ignoredClause(fields...))}}
+	clause := object{"bool": object{"filter": append(conditions, p.ignoredClause(fields...))}}
 	answer, err := s.searchFor(ctx, p, object{"size": 0, "track_total_hits": false, "query": clause, "aggs": aggs})
 	for i, f := range fields {
 		if err == nil && answer.Facets[strconv.Itoa(i)].Documents > 0 {
@@ -116,10 +123,18 @@ func (s *Store) withIgnored(ctx context.Context, p *plan, fields []*query.Field,
 }
 
 // ignoredClause matches the documents that have a value in one of the fields which is not indexed.
-func ignoredClause(fields ...*query.Field) object {
+func (p *plan) ignoredClause(fields ...*query.Field) object {
 	paths := make([]string, len(fields))
+	var marked []object
 	for i, f := range fields {
-		paths[i] = f.Exact
+		if paths[i] = f.Exact; f.Object != "" && p.Fields.Numbers {
+			n := numbersOf(f)
+			if !f.Keyed { // every path counts
+				n.path = ""
+			}
+			mark := object{"prefix": object{n.field(numberPath): longMark + n.path}}
+			marked = append(marked, object{"nested": object{"path": n.list, "query": mark, "ignore_unmapped": true}}) // older formats lack the list
+		}
 	}
-	return object{"terms": object{query.IgnoredField: paths}}
+	return object{"bool": object{"should": append(marked, object{"terms": object{query.IgnoredField: paths}})}}
 }

@@ -60,7 +60,7 @@ func (c *Catalog) Find(path string) *Field {
 	}
 	for _, f := range c.Open {
 		if strings.HasPrefix(path, f.Path+".") {
-			return &Field{Path: path, Exact: path, Keyed: true, Object: f.Path, Nesting: f.Nesting, Origin: f.Origin}
+			return &Field{Path: path, Exact: path, Keyed: true, Object: f.Path, Nesting: f.Nesting, Origin: f.Origin, Lossy: f.Lossy, LengthMax: f.LengthMax}
 		}
 	}
 	for _, f := range slices.Backward(c.Growing) {

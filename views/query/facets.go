@@ -26,7 +26,7 @@ func (p *Plan) planFacets() (problems []string) {
 		case !p.Fields.Numbers:
 			err = fmt.Errorf("the keys of %q are not indexed, because %s", object, p.Fields.NumbersObstacle)
 		default:
-			f = &Field{Path: name, Exact: name, Keys: true, Object: object, Nesting: f.Nesting, Origin: f.Origin}
+			f = &Field{Path: name, Exact: name, Keys: true, Object: object, Nesting: f.Nesting, Origin: f.Origin, Lossy: f.Lossy}
 		}
 		if err != nil {
 			problems = append(problems, "facets: "+err.Error())

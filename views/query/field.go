@@ -34,7 +34,7 @@ type Field struct {
 	Point bool   // it is a geo_point
 	Many  bool   // a document can have several values
 	Nesting
-	// Object is the path of the flattened object, if Keyed or Keys is set.
+	// Object is the path of the flattened object, if Keyed or Keys is set. Elasticsearch also sets it for the object itself.
 	Object string
 	// HasKeys reports that the field is a flattened object whose keys are indexed.
 	HasKeys bool

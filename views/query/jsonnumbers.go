@@ -21,7 +21,7 @@ func (f *Field) IsJSONNumber() bool { return f.Keyed && f.Kind == KindNumber }
 // numbers returns the numbers of a Keyed field.
 func (f *Field) numbers() *Field {
 	numbers := *f
-	numbers.Kind, numbers.Many = KindNumber, f.Nest != ""
+	numbers.Kind, numbers.Many, numbers.Lossy = KindNumber, f.Nest != "", false
 	return &numbers
 }
 
