@@ -71,13 +71,14 @@ func openBackend(ctx context.Context, cfg *config.Config, create bool, log *slog
 // switchoverPatience is how long a start waits for one of the state's hosts to accept writes.
 const switchoverPatience = 30 * time.Second
 
-// openState opens the state. With c.Outlast and several hosts, it retries until one of them accepts writes.
+// openState opens the state. With c.Outlast and several hosts, it retries until one of them accepts writes. It
+// also retries a terminated session: a new leader ends those of the old one by the node's name, which a restart keeps.
 func openState(ctx context.Context, c pgstate.Config, log *slog.Logger) (*pgstate.State, error) {
 	url, invalid := pgconnect.Parse(c.RenewableURL) // Open reports an invalid one
 	waits := c.Outlast && invalid == nil && len(pgconnect.Addresses(&url.Config)) > 1
 	for end := time.Now().Add(switchoverPatience); ; {
 		state, err := pgstate.Open(ctx, c, log)
-		if !waits || !errors.Is(err, journal.ErrUnreachable) || time.Now().After(end) {
+		if again := pgstate.IsTerminated(err) || waits && errors.Is(err, journal.ErrUnreachable); !again || time.Now().After(end) {
 			return state, err
 		}
 		log.Warn("state database not reached, trying again", "error", err)

@@ -49,6 +49,7 @@ const (
 	codeUndefinedTable   = "42P01"
 	codeDuplicateTable   = "42P07"
 	codeLockNotAvailable = "55P03"
+	codeTerminated       = "57P01"
 	codeDependentObjects = "2BP01"
 	classCredentials     = "28"
 )
@@ -78,6 +79,9 @@ func isTransient(err error) bool {
 	_, lost := errors.AsType[lostError](err)
 	return lost || errors.Is(err, errReadOnly) || code(err) == codeLockNotAvailable || slices.Contains(transientClasses, class(err))
 }
+
+// IsTerminated reports whether another session or a shutdown has ended the session.
+func IsTerminated(err error) bool { return code(err) == codeTerminated }
 
 // isMissing reports whether a table or the schema does not exist.
 func isMissing(err error) bool {
