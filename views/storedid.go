@@ -27,26 +27,41 @@ func (v *View) HasSpellings() bool { return len(v.keyIndexes) > 0 }
 
 // FindID returns the id of the root row whose key equals that of id, or id if the snapshot has no such row.
 func (v *View) FindID(s *mirror.Snapshot, id string) (string, error) {
-	key, err := v.Key(id)
-	if err != nil {
-		return id, nil //nolint:nilerr // no row has such a key
+	ix, prefix, sought := v.indexEntry(id)
+	if ix == nil {
+		return id, nil
 	}
-	of, prefix := v, []byte(nil)
-	if v.union != nil {
-		b, own := v.union.split(key)
-		of, prefix, key = b.view, b.prefix, own
-	}
-	for _, ix := range of.keyIndexes { // at most one
-		var sought []byte
-		for i, value := range appendGroupValues(nil, key) {
-			sought, _ = ix.Form(i).AppendPart(sought, value) // an equality has a text for every value
-		}
-		err = s.LookupKeys(ix, sought, func(found []byte) error {
-			id = v.ID(slices.Concat(prefix, found))
-			return mirror.ErrStop
-		})
-	}
+	err := s.LookupKeys(*ix, sought, func(found []byte) error {
+		id = v.ID(slices.Concat(prefix, found))
+		return mirror.ErrStop
+	})
 	return id, err
+}
+
+// CommonID returns the same spelling for all results of StoredID whose keys are equal. No row needs to have it.
+func (v *View) CommonID(id string) string {
+	if ix, prefix, sought := v.indexEntry(id); ix != nil {
+		return v.ID(slices.Concat(prefix, sought))
+	}
+	return id
+}
+
+// indexEntry returns the index that finds every spelling of an id, the prefix of the id's branch, and the id's entry in
+// the index. The index is nil if the id is invalid, or has one spelling.
+func (v *View) indexEntry(id string) (ix *mirror.Index, prefix, entry []byte) {
+	key, err := v.Key(id)
+	if err == nil && v.union != nil {
+		b, own := v.union.split(key)
+		v, prefix, key = b.view, b.prefix, own
+	}
+	if err != nil || !v.HasSpellings() {
+		return nil, nil, nil
+	}
+	ix = &v.keyIndexes[0] // only a union has several
+	for i, value := range appendGroupValues(nil, key) {
+		entry, _ = ix.Form(i).AppendPart(entry, value) // an equality has a text for every value
+	}
+	return ix, prefix, entry
 }
 
 // keyIndexesOf returns the indexes that FindID needs.

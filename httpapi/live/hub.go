@@ -48,7 +48,7 @@ func (h *hub) add(s *Subscription, q Query) error {
 		return ErrTooBroad
 	}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
-	h.index.add(s)
+	h.index.add(s, q.CommonID)
 	h.beginRead(s)
 	s.number = s.serial
 	h.subscriptions[s.number] = s

@@ -19,6 +19,9 @@ type Query struct {
 	// ID is the only document that can be in the result, if HasID is set.
 	ID    string
 	HasID bool
+	// CommonID is optional. It returns one spelling for all equal ids, and the query then follows them all. The queries
+	// of a source that have it must have equivalent functions.
+	CommonID func(id string) string
 	// Equalities has conditions that every document of the result meets. The subscription is indexed by one of them.
 	Equalities []Equality
 	// Alternatives is optional. Every document of the result meets all conditions of one list. So the subscription can

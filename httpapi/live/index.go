@@ -84,6 +84,8 @@ type index struct {
 	holders holders
 	serial  uint64 // of the newest subscription
 	reading int    // subscriptions whose first read has not ended
+	// commonID is nil until a query has a Query.CommonID. byID has such a query under its result.
+	commonID func(id string) string
 }
 
 // place is where the index has a subscription.
@@ -128,6 +130,9 @@ const booleanLoad = 100
 // choose returns the place with the least load for a query: one of its equalities, or one of each alternative.
 func (x *index) choose(q Query) place {
 	if q.HasID {
+		if q.CommonID != nil {
+			q.ID = q.CommonID(q.ID)
+		}
 		return place{kind: placeID, keys: []Equality{{Values: []string{q.ID}}}}
 	}
 	single, singleLoad := x.cover(q.Equalities)
@@ -201,9 +206,12 @@ func (x *index) groupsAt(p place, field string) groups {
 }
 
 // add adds a subscription that has not read yet, and gives it its serial number.
-func (x *index) add(s *Subscription) {
+func (x *index) add(s *Subscription, commonID func(id string) string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	if commonID != nil {
+		x.commonID = commonID
+	}
 	for field, value := range s.place.entries {
 		x.groupsAt(s.place, field).add(value, s)
 	}
@@ -243,6 +251,9 @@ func (x *index) route(id string, document []byte) (candidates []*group, serial u
 		}
 		add(x.broad[""])
 		add(x.byID[id])
+		if x.commonID != nil {
+			add(x.byID[x.commonID(id)])
+		}
 		for field, values := range x.byValue {
 			EachValue(document, field, func(value []byte) { add(values[string(value)]) })
 		}

@@ -246,7 +246,7 @@ func (s *liveRoutes) issueTicket(ctx context.Context, request *liveRequest) (*ti
 
 // check returns the query of a request. Its error is a Problem.
 func (s *liveRoutes) check(ctx context.Context, r *viewReader, request *liveRequest) (*liveQuery, error) {
-	q, err := newLiveQuery(ctx, r, request)
+	q, err := newLiveQuery(r, request)
 	if err != nil {
 		return nil, sinkProblem(ctx, s.log, r.view, r.projector(), err)
 	}

@@ -56,7 +56,7 @@ type liveQuery struct {
 }
 
 // newLiveQuery checks a request. Its error is a Problem, or wraps query.ErrBadQuery.
-func newLiveQuery(ctx context.Context, r *viewReader, request *liveRequest) (*liveQuery, error) {
+func newLiveQuery(r *viewReader, request *liveRequest) (*liveQuery, error) {
 	if r.view.Frozen() != nil {
 		return nil, route.NewProblem(route.CodeInvalidRequest, "view %s is as of a moment and never changes; read it without a live query", r.name())
 	}
@@ -65,7 +65,7 @@ func newLiveQuery(ctx context.Context, r *viewReader, request *liveRequest) (*li
 	switch {
 	case err != nil:
 	case request.id != "":
-		err = q.selectID(ctx)
+		err = q.selectID()
 	case asksForWindow(given, r.lookups()):
 		err = q.selectWindow(given)
 	case len(given) == 0 && r.view.Search != nil, len(given) == 1 && given.Has("filter"):
@@ -85,20 +85,22 @@ func (q *liveQuery) follow(p Projector) error {
 	return nil
 }
 
-func (q *liveQuery) selectID(ctx context.Context) (err error) {
-	if q.id, err = q.reader.shownID(ctx, q.id); err != nil {
-		return err
-	}
+func (q *liveQuery) selectID() error {
+	q.id = q.reader.view.Definition.StoredID(q.id)
 	q.scope = q.reader.scope().byIDs(q.id)
 	q.read = func(ctx context.Context, _ event.Offset, add func(live.Document) error) error {
-		doc, err := q.reader.get(ctx, q.id)
+		found, err := q.reader.findIDs(ctx, q.id) // the subscription gets any later spelling
+		if err != nil {
+			return err
+		}
+		doc, err := q.reader.get(ctx, found[0])
 		if errors.Is(err, query.ErrNotFound) {
 			return nil
 		}
 		if err != nil {
 			return err
 		}
-		return add(live.Document{ID: q.id, Version: doc.Version, Body: doc.Body})
+		return add(live.Document{ID: found[0], Version: doc.Version, Body: doc.Body})
 	}
 	return q.follow(q.reader.projector())
 }
@@ -226,8 +228,12 @@ func (r *viewReader) sees(path string) bool { return !r.restricted() || r.grant.
 func (q *liveQuery) subscription() live.Query {
 	r, matches := q.reader, q.filter
 	equalities, alternatives := r.grantedEqualities()
+	var commonID func(string) string
+	if q.id != "" && r.view.Definition.HasSpellings() {
+		commonID = r.view.Definition.CommonID
+	}
 	return live.Query{
-		ID: q.id, HasID: q.id != "", Equalities: append(equalities, matches.Equalities()...), Alternatives: alternatives, Key: q.key(),
+		ID: q.id, HasID: q.id != "", CommonID: commonID, Equalities: append(equalities, matches.Equalities()...), Alternatives: alternatives, Key: q.key(),
 		Select: func(body []byte) []byte {
 			if !matches.Matches(body) {
 				return nil

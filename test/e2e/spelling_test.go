@@ -1,11 +1,16 @@
 package e2e
 
 import (
+	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/lanternist/lanternist/httpapi/access"
+	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/livetest"
 )
 
 func TestIDInAnotherSpelling(t *testing.T) {
@@ -34,5 +39,37 @@ func TestIDInAnotherSpelling(t *testing.T) {
 			t.Errorf("%s is %d %s, want %s", path, a.status, a.body, want)
 		}
 	}
+	followSpellings(in, member.key)
 	d.stop()
+}
+
+// followSpellings follows ids before their rows exist, and while their keys change their spelling.
+func followSpellings(in *installation, memberKey string) {
+	follow := func(path, credential string) *livetest.Client {
+		c := livetest.Follow(in.t, livetest.Config{URL: in.base + "/v1/live/" + path, Credential: credential})
+		firstResult(in.t, c)
+		return c
+	}
+	clients := []*livetest.Client{
+		follow("user/ADA@example.com", memberKey), follow("user/bob@example.com", memberKey), follow("user/EVE@example.com", memberKey),
+		follow("all/p:aDa:1.5", in.credential),
+	}
+	for _, step := range []struct{ statement, ids string }{
+		{`SELECT`, "[Ada@Example.com] [] [] [p:Ada:1.50]"},
+		{`INSERT INTO users VALUES ('Eve@Example.com', 'a'), ('Eva@Example.com', 'a')`, "[Ada@Example.com] [] [Eve@Example.com] [p:Ada:1.50]"},
+		{`UPDATE users SET mail = lower(mail); UPDATE prices SET user_mail = 'ADA', amount = 1.500`, "[ada@example.com] [] [eve@example.com] [p:ADA:1.500]"},
+		{`UPDATE users SET mail = upper(mail), team = translate(team, 'ab', 'ba'); UPDATE prices SET amount = 15`, "[] [BOB@EXAMPLE.COM] [] []"},
+	} {
+		in.database.Exec(step.statement)
+		devstack.Eventually(in.t, reachWithin, func() error {
+			var ids []string
+			for _, c := range clients {
+				ids = append(ids, fmt.Sprint(slices.Sorted(maps.Keys(c.State().Documents))))
+			}
+			if got := strings.Join(ids, " "); got != step.ids {
+				return fmt.Errorf("after %s, the live queries have %s, want %s", step.statement, got, step.ids)
+			}
+			return nil
+		})
+	}
 }
