@@ -62,6 +62,7 @@ func runSuites(t *testing.T, engine string, open func(t *testing.T, view *views.
 	t.Run("groups", func(t *testing.T) { compareGroups(t, engineOf(open)) })
 	t.Run("parts and numbers", func(t *testing.T) { compareParts(t, engineOf(open)) })
 	t.Run("parts in text", func(t *testing.T) { findParts(t, engineOf(open)) })
+	t.Run("long texts", func(t *testing.T) { refuseLongTexts(t, engineOf(open)) })
 	t.Run("search box", func(t *testing.T) { searchtest.Run(t, engineOf(open)) })
 	if engine != "opensearch-2" { // no kNN plugin is published for it
 		t.Run("meaning", func(t *testing.T) { searchtest.RunMeaning(t, engineOf(open)) })

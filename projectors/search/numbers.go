@@ -126,12 +126,8 @@ func (s *Store) appendPaths(dst, value []byte) []byte {
 	return dst
 }
 
-// storesPathTexts reports whether the companions have pathTexts. The client has met the server when it has opened or
-// found an index.
-func (s *Store) storesPathTexts() bool {
-	server := s.client.product.Load()
-	return server != nil && server.openSearch && s.fields.Numbers
-}
+// storesPathTexts reports whether the companions have pathTexts.
+func (s *Store) storesPathTexts() bool { return s.onOpenSearch() && s.fields.Numbers }
 
 // keyDigitsMax keeps a key within the 1,000 bytes that the server accepts as a bound.
 const keyDigitsMax = 900

@@ -46,6 +46,12 @@ func (c *Client) recordProduct(ctx context.Context, header http.Header) error {
 	return nil
 }
 
+// onOpenSearch reports whether the server is OpenSearch. The client has met it when it has opened or found an index.
+func (s *Store) onOpenSearch() bool {
+	server := s.client.product.Load()
+	return server != nil && server.openSearch
+}
+
 // recognize returns the product. The first call asks the server for it.
 func (c *Client) recognize(ctx context.Context) (*product, error) {
 	if p := c.product.Load(); p != nil {

@@ -14,6 +14,7 @@ type object = map[string]any
 // plan translates a checked query into the parts of requests.
 type plan struct {
 	*query.Plan
+	openSearch bool
 	pathTexts  bool             // see Store.storesPathTexts
 	companions *companionWriter // may be nil
 }
@@ -24,7 +25,7 @@ func (s *Store) plan(q query.Query) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &plan{checked, s.storesPathTexts(), s.companions}
+	p := &plan{checked, s.onOpenSearch(), s.storesPathTexts(), s.companions}
 	return p, cmp.Or(p.checkNestedKeys(), p.checkHours())
 }
 

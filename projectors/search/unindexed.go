@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -32,7 +33,7 @@ func (s *Store) CheckIndexed(ctx context.Context, q query.Query) (notes []string
 			notes = append(notes, what+"; its facet lacks that value")
 			continue
 		}
-		if q.Restriction == nil && f.Object != "" {
+		if q.Restriction == nil && (f.Object != "" || p.openSearch && f.LengthMax > 0) {
 			what += "; leave such documents out with another filter, or give the view a computed field without that value"
 		} else if q.Restriction == nil {
 			what += fmt.Sprintf("; add the filter -%s:%s to leave such documents out, or give the view a computed field without that value", query.IgnoredField, f.Exact)
@@ -134,6 +135,11 @@ func (p *plan) ignoredClause(fields ...*query.Field) object {
 			}
 			mark := object{"prefix": object{n.field(numberPath): longMark + n.path}}
 			marked = append(marked, object{"nested": object{"path": n.list, "query": mark, "ignore_unmapped": true}}) // older formats lack the list
+		}
+		// OpenSearch does not name a long text in _ignored. The document has its words, but not the keyword beside them.
+		if text := p.Fields.Fields[strings.TrimSuffix(f.Exact, ".keyword")]; p.openSearch && text != nil && text.Text && text.Path != f.Exact {
+			has := func(path string) object { return object{"exists": object{"field": path}} }
+			marked = append(marked, nestedClause(f.Nest, object{"bool": object{"filter": has(text.Path), "must_not": has(f.Exact)}}))
 		}
 	}
 	return object{"bool": object{"should": append(marked, object{"terms": object{query.IgnoredField: paths}})}}
