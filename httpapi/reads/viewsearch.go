@@ -43,17 +43,14 @@ func (r *viewReader) search(ctx context.Context, q searchbox.Request, box search
 		q.Pin[i] = r.view.Definition.StoredID(id)
 	}
 	box.Engine = sink.Documents.Search
+	if index, ok := sink.Documents.(indexChecker); ok {
+		box.Check = index.CheckIndexed
+	}
 	var result *searchbox.Answer
 	q.Filters, err = r.withStoredForms(q.Filters)
 	if err = cmp.Or(err, r.refuseDropped(q)); err == nil {
 		result, err = readGuarded(ctx, r, sink.Projector, func() (*searchbox.Answer, error) {
-			answer, err := box.Search(query.WithCaller(ctx, r.caller), q)
-			if index, ok := sink.Documents.(indexChecker); ok && err == nil {
-				var notes []string
-				notes, err = index.CheckIndexed(ctx, q.Query)
-				answer.Notes = append(answer.Notes, notes...)
-			}
-			return answer, err
+			return box.Search(query.WithCaller(ctx, r.caller), q)
 		})
 	}
 	switch {

@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
+	"github.com/lanternist/lanternist/views/searchbox"
 )
 
 func TestSearchThatNeedsALongTextIsRefused(t *testing.T) {
@@ -63,7 +64,7 @@ func refuseLongTexts(t *testing.T, open func(*testing.T, *views.View) sinktest.E
 	}
 }
 
-func TestFacetOfAllKeysNotesALongText(t *testing.T) {
+func TestFacetNotesALongText(t *testing.T) {
 	t.Parallel()
 	id, text := sinktest.Column("id", "integer", row.Int), func(name string) row.Column { return sinktest.Column(name, "text", row.String) }
 	view := sinktest.Compile(t, `
@@ -78,10 +79,33 @@ search: {}
 		{"1", []byte(`{"id":1,"attrs":{"care":["wash"]}}`)},
 		{"2", fmt.Appendf(nil, `{"id":2,"attrs":{"care":[%q]}}`, strings.Repeat("x", 8192))},
 	})
-	for id, want := range map[string]int{"1": 0, "2": 1} {
-		q := query.Query{Facets: []string{"attrs.*"}, Filters: []query.Filter{{Field: "id", Op: query.In, Values: []string{id}}}}
-		if notes, err := engine.Store.(*search.Store).CheckIndexed(t.Context(), q); err != nil || len(notes) != want {
-			t.Errorf("shirt %s: %v, with the notes %q", id, err, notes)
+	store := engine.Store.(*search.Store)
+	box := searchbox.Box{Engine: store.Search, Check: store.CheckIndexed}
+	for _, c := range []struct {
+		filter, facet string
+		ignoreOwn     bool
+		notes         int
+	}{
+		{filter: "id:2", facet: "attrs.*", notes: 1},
+		{filter: "attrs.care:wash", facet: "attrs.*"},
+		{filter: "attrs.care:wash", facet: "attrs.*", ignoreOwn: true, notes: 1},
+		{filter: "attrs.care:wash", facet: "attrs.care", ignoreOwn: true, notes: 1},
+		{filter: "attrs.care:wash id:1", facet: "attrs.care", ignoreOwn: true},
+	} {
+		filters, err := query.ParseFilters(c.filter)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := searchbox.Request{Query: query.Query{Filters: filters, Facets: []string{c.facet}}}
+		if c.ignoreOwn {
+			r.IgnoreOwnFilter = r.Facets
+		}
+		answer, err := box.Search(t.Context(), r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(answer.Notes) != c.notes {
+			t.Errorf("%+v has the notes %q", c, answer.Notes)
 		}
 	}
 }

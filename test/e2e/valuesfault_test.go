@@ -222,6 +222,10 @@ func TestFaultNumberBeyondDouble(t *testing.T) {
 	v.finds("_ignored:f", "1", "2", "6")
 	v.refuses("n>1")
 	v.finds("n>1 -_ignored:n", "3")
+	a, err := v.in.ask(http.MethodGet, "/v1/views/t/search", url.Values{"filter": {"n:5"}, "stats": {"n"}, "ignore_own_filter": {"n"}})
+	if check(t, err); a.status != http.StatusUnprocessableEntity {
+		t.Errorf("statistics without their own filter: %d %s", a.status, a.body)
+	}
 	v.finds("n<1 -_ignored:n", "5")
 	v.finds("m>=9007199254740993", "1", "2")
 	v.finds("m:9007199254740993", "2")

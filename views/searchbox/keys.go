@@ -34,9 +34,11 @@ func (b *Box) countKeys(ctx context.Context, r Request, answer *Answer) error {
 			}
 			counted.Result = found.Result
 		}
+		counted.Notes = answer.Notes
 		if err := b.complete(ctx, each, &counted); err != nil {
 			return err
 		}
+		answer.Notes = counted.Notes
 		answer.Facets, answer.Approximate = append(answer.Facets, counted.Facets...), answer.Approximate || counted.Approximate
 	}
 	return nil

@@ -79,7 +79,11 @@ func (b *Box) ignoreOwnFilters(ctx context.Context, r Request, answer *Answer) e
 		if !r.countsApart(field) || slices.ContainsFunc(r.IgnoreOwnFilter[:i], func(name string) bool { return query.SameField(name, field) }) {
 			continue
 		}
-		wider, err := b.widen(ctx, r.summariesOf(field), answer)
+		own := r.summariesOf(field)
+		wider, err := b.widen(ctx, own, answer)
+		if err == nil {
+			err = b.check(ctx, own, answer)
+		}
 		if err != nil {
 			return err
 		}

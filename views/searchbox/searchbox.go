@@ -13,6 +13,7 @@ package searchbox
 import (
 	"context"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/lanternist/lanternist/internal/jsonscan"
@@ -25,6 +26,8 @@ import (
 type Box struct {
 	// Engine answers one request.
 	Engine func(ctx context.Context, q query.Query) (*query.Result, error)
+	// Check is optional. After the searches, it gets each query whose filters decide a part of the answer. It returns notes.
+	Check func(ctx context.Context, q query.Query) ([]string, error)
 	// Embed returns the vector of a text, and limits its own time. If it is nil, no embedder is available.
 	Embed  func(ctx context.Context, settings *embedding.Settings, text string) ([]float32, error)
 	Tuning Tuning
@@ -100,6 +103,9 @@ func (b *Box) Search(ctx context.Context, r Request) (*Answer, error) {
 	if err == nil {
 		err = b.complete(ctx, r, answer)
 	}
+	if err == nil {
+		err = b.check(ctx, r, answer)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -107,6 +113,16 @@ func (b *Box) Search(ctx context.Context, r Request) (*Answer, error) {
 		answer.Took = time.Since(began)
 	}
 	return answer, nil
+}
+
+// check calls Check, and adds the notes that the answer lacks.
+func (b *Box) check(ctx context.Context, r Request, answer *Answer) error {
+	if b.Check == nil {
+		return nil
+	}
+	notes, err := b.Check(ctx, r.Query)
+	answer.Notes = append(answer.Notes, slices.DeleteFunc(notes, func(note string) bool { return slices.Contains(answer.Notes, note) })...)
+	return err
 }
 
 // complete runs the further searches that the summaries of an answer need, and then sorts each facet.
