@@ -119,15 +119,12 @@ func (s *Store) appendPaths(dst, value []byte) []byte {
 		if keys != nil {
 			dst = fmt.Appendf(dst, `{"`+numberPath+`":"%s","`+numberKeys+`":["%s"],"`+numberValue+`":[%s]},`, path, strings.Join(keys, `","`), strings.Join(doubles, ","))
 		}
-		if s.storesPathTexts() {
+		if s.onOpenSearch() {
 			dst = fmt.Appendf(dst, `{"`+numberPath+`":"`+textsMark+`%s","`+pathTexts+`":[%s]},`, path, bytes.Join(found[at], []byte(",")))
 		}
 	}
 	return dst
 }
-
-// storesPathTexts reports whether the companions have pathTexts.
-func (s *Store) storesPathTexts() bool { return s.onOpenSearch() && s.fields.Numbers }
 
 // keyDigitsMax keeps a key within the 1,000 bytes that the server accepts as a bound.
 const keyDigitsMax = 900
@@ -169,7 +166,7 @@ func (p *plan) textsOf(f *query.Field) *jsonNumbers {
 	if f.Keys {
 		return &jsonNumbers{companionField(f.Object), keysMark, pathTexts}
 	}
-	if !p.pathTexts || !f.Keyed {
+	if !p.openSearch || !p.Fields.Numbers || !f.Keyed {
 		return nil
 	}
 	n := numbersOf(f)

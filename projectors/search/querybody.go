@@ -15,7 +15,6 @@ type object = map[string]any
 type plan struct {
 	*query.Plan
 	openSearch bool
-	pathTexts  bool             // see Store.storesPathTexts
 	companions *companionWriter // may be nil
 }
 
@@ -25,7 +24,7 @@ func (s *Store) plan(q query.Query) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &plan{checked, s.onOpenSearch(), s.storesPathTexts(), s.companions}
+	p := &plan{checked, s.onOpenSearch(), s.companions}
 	return p, cmp.Or(p.checkNestedKeys(), p.checkHours())
 }
 
