@@ -193,6 +193,12 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 		d.host.leader, d.host.Lease, d.host.Confirm = l, l.Lease, l.Lease.Confirm
 		r.placer, r.runners.dutyOf = l.Placer, l.Placer.Duty
 		l.Placer.Attach(&LeaderViews{Stores: d.Stores, Steps: r.steps, reconciler: r})
+	} else {
+		terms, err := d.TakeTerm(ctx)
+		if err != nil {
+			return err
+		}
+		r.runners.terms, d.host.Lease = terms, terms.Lease()
 	}
 	faultpoint.Hit("start", "published")
 	if err := r.loadCatalog(ctx); err != nil {

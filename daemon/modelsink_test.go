@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/event"
@@ -161,7 +160,7 @@ func (s modelStore) Relabel(_ context.Context, _ sink.Store, info sink.Info) err
 func (modelStore) Fits(sink.Store) bool        { return false }
 func (modelStore) UseTerm(uint64)              {}
 func (modelStore) Fence(context.Context) error { return nil }
-func (modelStore) Remembers() time.Duration    { return 0 }
+func (modelStore) Leave()                      {}
 func (modelStore) Pushbacks() uint64           { return 0 }
 
 // modelWriter writes to one generation.

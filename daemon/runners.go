@@ -15,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/tracing"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/views"
@@ -34,6 +35,7 @@ type runners struct {
 	pauses      *pauser
 	recorder    *recorder
 	dutyOf      func(view string) Duty // returns nil without a cluster
+	terms       *stores.Terms          // nil in a cluster
 	dispatcher  projectors.Dispatcher
 
 	// These are set before the first projector is created.
@@ -117,7 +119,7 @@ func (rs *runners) makeRunner(def placement, added bool) *runner {
 		KeepGenerations: zeroAsNone(rs.cfg.Projectors.KeepGenerations), VerifySample: zeroAsNone(rs.cfg.Projectors.VerifySample),
 		InPlace: config.HealingOf(rs.cfg).Follows,
 		Vectors: rs.vectors, Dispatcher: &rs.dispatcher,
-		Lease:        p.duty,
+		Lease:        rs.leaseOf(name),
 		Switch:       func(v *views.View) (bool, <-chan struct{}) { return mayPromote(p, v) },
 		Compile:      rs.definitions.compileFor(def),
 		AllowMissing: func() bool { return rs.state.get().view(name).allowMissing },
@@ -192,7 +194,15 @@ func (rs *runners) dropOwn(ctx context.Context, s *sinks.OpenSink, view string) 
 			"view", view, "sink", s.Name, "deployment", live.Deployment)
 		return nil
 	}
-	return s.DropUnder(ctx, view, rs.dutyOf(view))
+	return s.DropUnder(ctx, view, rs.leaseOf(view))
+}
+
+// leaseOf returns the right to write a view.
+func (rs *runners) leaseOf(view string) sink.Lease {
+	if rs.terms != nil {
+		return rs.terms.Lease()
+	}
+	return rs.dutyOf(view)
 }
 
 // recordRules stores the rules in force. At a start, it first reads the earlier ones.

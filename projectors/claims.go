@@ -2,6 +2,7 @@ package projectors
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/lanternist/lanternist/event"
@@ -64,11 +65,34 @@ func (c *claims) publish(name string) {
 	}
 }
 
+// silenceMax is how many reviews in a row may find that the sink has taken nothing, although it was offered something.
+const silenceMax = 3
+
+// offers counts the writes of documents and checkpoints. It is safe for concurrent use.
+type offers struct {
+	open   atomic.Int32 // under way
+	silent atomic.Int32 // reviews since the sink has last taken one
+}
+
+func (o *offers) begin() { o.open.Add(1) }
+
+func (o *offers) end(err error) {
+	o.open.Add(-1)
+	if err == nil {
+		o.silent.Store(0)
+	}
+}
+
+// review reports whether the sink has stopped taking writes. One that hangs returns its first error much later.
+func (o *offers) review(retrying bool) bool {
+	return (o.open.Load() > 0 || retrying && o.silent.Load() > 0) && o.silent.Add(1) >= silenceMax
+}
+
 // reviewClaims suspends the claims if the sink is failing and the journal is nearly full. It restores them when the
 // sink works again. Otherwise one failing sink would stop all other views, and the slot.
 func (p *projector) reviewClaims() {
 	since, retried := p.repetitions.state()
-	if p.cfg.Circuit.Works(p.cfg.Name) && (retried == nil || time.Since(since) < p.cfg.StallMax) {
+	if !p.offers.review(retried != nil) && p.cfg.Circuit.Works(p.cfg.Name) && (retried == nil || time.Since(since) < p.cfg.StallMax) {
 		p.claims.enter(claimsHeld)
 	} else if p.journal.NearlyFull() && p.claims.enter(claimsSuspended) {
 		p.log.Warn("view gives up its place in the journal while its sink fails, and is repaired if it misses changes")

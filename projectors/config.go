@@ -36,9 +36,8 @@ type Config struct {
 	// a live generation of another deployment only if a Rebuild requests that. Default none: every generation counts as
 	// this deployment's.
 	Deployments []string
-	// Lease is the right to write the view in a cluster. Each Run fences the sink with its term before it reads a
-	// checkpoint. When the lease is lost, Run and Serve return an error that wraps journal.ErrFenced. Default none: the
-	// writer of the journal is the only writer of the sink.
+	// Lease is the right to write the view. Each Run fences the sink with its term before it reads a checkpoint. When the
+	// lease is lost, Run and Serve return an error that wraps journal.ErrFenced. Default none: writes have no term.
 	Lease sink.Lease
 
 	// Compile compiles the definition that a generation stores (Info.Definition) with the tables as they are now. It

@@ -23,18 +23,10 @@ func (p *projector) useTerm(store sink.Store) {
 
 // confirm returns an error if another process has replaced this one, or if that is unknown.
 func (p *projector) confirm(ctx context.Context) error {
-	if p.cfg.Lease != nil {
-		return p.cfg.Lease.Confirm(ctx)
+	if p.cfg.Lease == nil {
+		return nil
 	}
-	return replaced(p.journal.Alone(ctx))
-}
-
-// confirmWrite is confirm for a write of documents. Without a lease, it rarely asks the journal.
-func (p *projector) confirmWrite(ctx context.Context, store sink.Store) error {
-	if p.cfg.Lease != nil {
-		return p.cfg.Lease.Confirm(ctx)
-	}
-	return p.writerCheck.confirm(ctx, p.journal, store)
+	return p.cfg.Lease.Confirm(ctx)
 }
 
 // isFenced reports whether an error means that the lease or its term was refused.
@@ -66,7 +58,7 @@ func (gs *generationSet) fence(ctx context.Context) error {
 	}
 	def := gs.wanted.Load()
 	faultpoint.Hit(gs.cfg.Name, "fence", "fencing")
-	err := gs.ask(ctx, "fence", func() error { return sink.Fence(ctx, def.Store, gs.cfg.Lease) })
+	err := gs.ask(ctx, "fence", func() error { return gs.takeTerm(ctx, def.Store) })
 	if gs.isFenced(err) {
 		return fmt.Errorf("%w: %w", errLeaseLost, err)
 	}
@@ -78,6 +70,55 @@ func (gs *generationSet) fence(ctx context.Context) error {
 	err = gs.repeat(ctx, "count dead letters", func() error { return gs.letters.Recount(ctx, def.View.Name()) })
 	gs.fenced.Store(err == nil)
 	return err
+}
+
+// unshared is implemented by a Lease that may be unable to find out whether another process has replaced this one.
+type unshared interface{ Unshared() bool }
+
+// takeTerm stores the lease's term in the sink.
+func (gs *generationSet) takeTerm(ctx context.Context, store sink.Store) error {
+	if used := gs.term.Load(); used != 0 {
+		if err := gs.reviewTerm(ctx, store, used); err != nil {
+			return err
+		}
+	}
+	err := sink.Fence(ctx, store, gs.cfg.Lease)
+	if err == nil {
+		gs.term.Store(gs.cfg.Lease.Term())
+	}
+	return err
+}
+
+// reviewTerm raises the lease above a term that the runner has used, unless the sink still has all writes of that term.
+// Then neither a late request nor a restored mark has the present term.
+func (gs *generationSet) reviewTerm(ctx context.Context, store sink.Store, used uint64) (err error) {
+	lease, whole := gs.cfg.Lease, false
+	if err := lease.Confirm(ctx); err != nil {
+		return err
+	}
+	if live := gs.shown.Load(); live != nil && *live != nil {
+		if _, whole, err = (*live).Checkpoint(ctx); err != nil && repeatable(err) {
+			return err
+		}
+	}
+	if l, ok := lease.(unshared); ok && l.Unshared() {
+		if err := store.Fence(ctx); errors.Is(err, journal.ErrFenced) { // only the sink can show that
+			return sink.Fatalf("stop one of the two daemons; to keep this one: lanternist rebuild "+gs.wanted.Load().View.Name(),
+				"another process has taken this one's place: %s", err.Error())
+		} else if err != nil {
+			return err
+		}
+	}
+	if whole {
+		return nil
+	}
+	return lease.Raise(ctx, used)
+}
+
+// leave is called when another process may write the view.
+func (gs *generationSet) leave() {
+	gs.term.Store(0)
+	gs.wanted.Load().Store.Leave()
 }
 
 // askConfirmed repeats an operation that changes the sink, as ask does. It confirms the lease before each attempt.

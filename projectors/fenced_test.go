@@ -56,16 +56,18 @@ func TestReplacedProcessChangesNoGeneration(t *testing.T) {
 			t.Parallel()
 			view := compile(t, orderView)
 			s, store := newSource(t, view), newMemory()
-			r := s.runner(view, store)
+			d := &duty{}
+			lease := d.take()
+			r := s.runner(view, store, lease.configure)
 			stop := s.run(r)
 			s.reach(r, s.commit(insert(orders, "1", "1", "new")))
 			_ = stop()
 			c.found(t, store)
 			made := watched(store)
-			s.replace()
+			d.take()
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // ends a runner that does not notice that it was replaced
 			defer cancel()
-			err := s.runner(view, store).Run(ctx)
+			err := s.runner(view, store, lease.configure).Run(ctx)
 			if !errors.Is(err, journal.ErrFenced) || sink.Class(err) != sink.Fatal {
 				t.Errorf("Run: %v", err)
 			}
@@ -75,11 +77,6 @@ func TestReplacedProcessChangesNoGeneration(t *testing.T) {
 		})
 	}
 }
-
-// forgetfulMemory is a sink that remembers deletions only for some time.
-type forgetfulMemory struct{ *memory }
-
-func (forgetfulMemory) Remembers() time.Duration { return time.Hour }
 
 func TestFillOfAReplacedProcess(t *testing.T) {
 	view := compile(t, orderView)
@@ -91,19 +88,20 @@ func TestFillOfAReplacedProcess(t *testing.T) {
 			snapshot, err := s.mirror.Snapshot(t.Context())
 			check(t, err)
 			defer func() { check(t, snapshot.Close()) }()
-			made := watched(store)
+			made, d := watched(store), &duty{}
+			lease := d.take()
 			if when == "create" {
-				s.replace()
+				d.take()
 			}
 			store.mu.Lock()
 			store.after = func(operation string) error {
 				if when == "promote" && operation == "save" {
-					s.replace()
+					d.take()
 				}
 				return nil
 			}
 			store.mu.Unlock()
-			filled, err := Fill(t.Context(), Config{Name: "order.memory", Sink: "memory", Epoch: "1"}, view, forgetfulMemory{store}, snapshot,
+			filled, err := Fill(t.Context(), Config{Name: "order.memory", Sink: "memory", Epoch: "1", Lease: lease}, view, store, snapshot,
 				sink.Checkpoint{JournalID: s.journal.Identity()}, s.journal, s.letters, slog.New(slog.DiscardHandler), nil)
 			want := map[string][]string{"never": {"create", "promote"}, "create": nil, "promote": {"create"}}[when]
 			if got := made(); !slices.Equal(got, want) {

@@ -27,7 +27,7 @@ type Filled struct {
 //
 // Like the building of a generation, it yields to live traffic and respects Config.RebuildRate.
 //
-// It creates and promotes nothing if another process has replaced this one as j's writer.
+// It creates and promotes nothing if the lease is lost.
 //
 // After an error, a part of the view may remain in the store, live or not; Store.Drop removes it. progress may be nil.
 func Fill(ctx context.Context, cfg Config, view *views.View, store sink.Store, snapshot *mirror.Snapshot, cp sink.Checkpoint,
@@ -36,6 +36,7 @@ func Fill(ctx context.Context, cfg Config, view *views.View, store sink.Store, s
 	def := Definition{View: view, Store: store}
 	gs := newGenerationSet(newProjector(cfg, nil, j, letters, log), def)
 	defer gs.cfg.Circuit.Join(cfg.Name)()
+	defer gs.leave()
 	filled, err := gs.fillOnce(ctx, gs.wanted.Load(), snapshot, cp, progress)
 	if err != nil {
 		return filled, fmt.Errorf("fill %s: %w", cfg.Name, err)

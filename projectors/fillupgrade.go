@@ -19,6 +19,7 @@ const copyBatch = 100
 // after the new one has all documents. After an error the call can be repeated. The error is Permanent if the sink
 // refuses a document.
 func UpgradeFilled(ctx context.Context, cfg Config, view *views.View, store sink.Store) error {
+	defer store.Leave()
 	if err := sink.Fence(ctx, store, cfg.Lease); err != nil {
 		return err
 	}

@@ -23,6 +23,7 @@ type generationSet struct {
 	interrupted error
 	surveyed    atomic.Bool           // see Runner.Surveyed
 	fenced      atomic.Bool           // the sink was fenced since open began
+	term        atomic.Uint64         // of the last fence; 0 if another process may have written the view since
 	requested   atomic.Bool           // a Rebuild or Redefine is running
 	failure     atomic.Pointer[error] // the fatal error of the last build of the configured definition; may be nil
 

@@ -130,6 +130,14 @@ func (g termGeneration) Write(ctx context.Context, version event.Offset, docs []
 	return failures, err
 }
 
+func (g termGeneration) Checkpoint(ctx context.Context) (cp sink.Checkpoint, found bool, err error) {
+	err = g.store.under(g.term, func() (err error) {
+		cp, found, err = g.Generation.Checkpoint(ctx)
+		return err
+	})
+	return cp, found, err
+}
+
 func (g termGeneration) SaveCheckpoint(ctx context.Context, cp sink.Checkpoint) error {
 	return g.store.under(g.term, func() error { return g.Generation.SaveCheckpoint(ctx, cp) })
 }
@@ -263,8 +271,53 @@ func TestHolderDoesNotAskTheJournal(t *testing.T) {
 	s, sink := newSource(t, view), newMemory()
 	lsn := s.commit(insert(orders, "1", "1", "new"))
 	s.replace()
-	r := s.runner(view, forgetfulMemory{sink}, (&duty{}).take().configure)
+	r := s.runner(view, sink, (&duty{}).take().configure)
 	s.run(r)
 	s.reach(r, lsn)
 	wantDocuments(t, sink, s.documents(view))
+}
+
+// A sink that has lost a write may still get a late request, or go back to a state with more writes.
+func TestNewTermAfterALoss(t *testing.T) {
+	view := compile(t, orderView)
+	s, store, d := newSource(t, view), &termSink{memory: newMemory()}, &duty{}
+	r := s.runner(view, &termStore{termSink: store}, d.take().configure)
+	s.run(r)
+	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
+	var lost atomic.Bool
+	store.script(func(operation string) error {
+		if operation == "write" && !lost.Swap(true) {
+			return sink.ErrLost
+		}
+		return nil
+	}, nil)
+	s.reach(r, s.commit(insert(orders, "2", "1", "new")))
+	wantDocuments(t, store.memory, s.documents(view))
+	if store.storedTerm() != 2 || r.Status().Generation != 1 {
+		t.Errorf("the sink has term %d; generation %d", store.storedTerm(), r.Status().Generation)
+	}
+}
+
+// unsharedLease is the lease of a daemon whose state is in local folders.
+type unsharedLease struct{ *testLease }
+
+func (unsharedLease) Unshared() bool { return true }
+
+// Only the sink shows such a daemon that it was replaced. It takes the view back only on request.
+func TestUnsharedLeaseYieldsToAHigherTerm(t *testing.T) {
+	view := compile(t, orderView)
+	s, store := newSource(t, view), &termSink{memory: newMemory(), stored: 40}
+	r := s.runner(view, &termStore{termSink: store}, func(c *Config) { c.Lease = unsharedLease{(&duty{}).take()} })
+	serveUntilFenced(t, r)
+	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
+	check(t, sink.Fence(t.Context(), &termStore{termSink: store}, (&duty{}).take()))
+	successor := store.storedTerm()
+	lsn := s.commit(insert(orders, "2", "1", "new"))
+	eventually(t, "the runner stops", func() bool { return r.Status().State == StateStopped && r.Status().Error != "" })
+	if store.storedTerm() != successor || store.document("2") != "" {
+		t.Errorf("the sink has term %d, want %d; document %q", store.storedTerm(), successor, store.document("2"))
+	}
+	check(t, r.Rebuild(t.Context(), nil))
+	s.reach(r, lsn)
+	wantDocuments(t, store.memory, s.documents(view))
 }

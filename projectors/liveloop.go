@@ -37,6 +37,7 @@ func (s *supervisor) follow(ctx context.Context) (err error) {
 	gs.observers.close(err)
 	if errors.Is(err, sink.ErrLost) || errors.Is(err, errNotLive) {
 		gs.watermark.reset(mirror.Progress{}) // until the sink's checkpoint is read
+		gs.shown.Store(nil)
 	}
 	l.u.stop(ctx, ctx.Err() != nil)
 	gs.mailbox.publish(stage{phase: s.phase}) // without ctx, so that no caller gets the ended one again

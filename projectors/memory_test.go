@@ -9,7 +9,6 @@ import (
 	"slices"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/projectors/sink"
@@ -304,7 +303,7 @@ func (m *memory) Relabel(_ context.Context, _ sink.Store, info sink.Info) error 
 func (*memory) Fits(sink.Store) bool        { return false }
 func (*memory) UseTerm(uint64)              {}
 func (*memory) Fence(context.Context) error { return nil }
-func (*memory) Remembers() time.Duration    { return 0 }
+func (*memory) Leave()                      {}
 func (*memory) Pushbacks() uint64           { return 0 }
 
 func (*memoryGeneration) Count(context.Context) (int64, bool, error) { return 0, false, nil }

@@ -22,8 +22,8 @@ type projector struct {
 	log       *slog.Logger
 
 	mailbox     *mailbox
-	writerCheck writerCheck
 	claims      claims
+	offers      offers
 	pauses      pauses
 	repetitions repetitions
 	status      state

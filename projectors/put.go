@@ -12,10 +12,12 @@ import (
 // put writes documents to the sink, and passes those of the live generation to its observers.
 func (w *worker) put(ctx context.Context, version event.Offset, documents []views.Document) ([]sink.Failure, error) {
 	u := w.updater
-	if err := w.projector.confirmWrite(ctx, u.def.Store); err != nil {
+	if err := w.projector.confirm(ctx); err != nil {
 		return nil, err
 	}
+	w.projector.offers.begin()
 	replaces, failures, err := w.send(ctx, version, documents)
+	w.projector.offers.end(err)
 	switch {
 	case !u.live:
 	case err == nil:

@@ -65,6 +65,7 @@ func (r *Runner) Serve(ctx context.Context) error {
 	p := r.projector
 	var watching sync.WaitGroup
 	defer watching.Wait()
+	defer r.generations.leave()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	watching.Go(func() { p.watchStalls(ctx) })
@@ -115,6 +116,9 @@ func (r *Runner) start(ctx context.Context, again switchRequest) error {
 	p.cfg.Congestion.join(r)
 	defer p.cfg.Congestion.leave(r)
 	defer p.cfg.Circuit.Join(p.cfg.Name)()
+	if again.asked() {
+		r.generations.term.Store(0) // a person has decided that this process writes the view
+	}
 	err := supervise(ctx, r.generations, again)
 	if ctx.Err() != nil {
 		p.status.stop(nil)
@@ -122,6 +126,7 @@ func (r *Runner) start(ctx context.Context, again switchRequest) error {
 	}
 	err = fmt.Errorf("projector %s: %w", p.cfg.Name, err)
 	if p.isFenced(err) {
+		p.watermark.reset(mirror.Progress{}) // the sink may go back, and only the successor would notice
 		p.status.stop(nil)
 		p.log.Info("projector replaced", "reason", err)
 		return err

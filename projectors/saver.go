@@ -126,7 +126,9 @@ func (s *saver) save(ctx context.Context) error {
 		now := time.Now()
 		cp.Time = now.UTC() // now itself keeps the monotonic clock, so that setting the wall clock back delays no save
 		faultpoint.Hit(s.projector.cfg.Name, "checkpoint", "saving")
+		s.projector.offers.begin()
 		err := s.generation.SaveCheckpoint(ctx, cp)
+		s.projector.offers.end(err)
 		faultpoint.Hit(s.projector.cfg.Name, "checkpoint", "saved")
 		s.mu.Lock()
 		defer s.mu.Unlock()

@@ -32,9 +32,8 @@ type Host struct {
 	StartedOver bool         // this start has begun the journal with a gap, because all earlier state was removed
 	Guard       SourceGuard  // may be nil
 
-	// These are nil without a cluster.
-	Lease   sink.Lease                  // of the leader
-	Confirm func(context.Context) error // of that lease
+	Lease   sink.Lease                  // of the leader, or of a daemon without a cluster
+	Confirm func(context.Context) error // of the leader's lease; nil without a cluster
 }
 
 // OwnTables captures the ledgers of views, which source.tables does not name. They stay captured over restarts. Names have

@@ -178,11 +178,8 @@ func (s *documentRoutes) findDocument(ctx context.Context, r *viewReader, in *ge
 // findExactly returns documents that reflect a token and an offset, if the request has them. Its error is a Problem.
 func (s *documentRoutes) findExactly(ctx context.Context, r *viewReader, ids []string, f Freshness, least event.Offset, waitFor string) (readResult, error) {
 	exact := f.After != "" || least != 0
-	demand, upgrading := r.demand(r.projector(), exact), IsUnreadable(r.projector())
 	readSink := func(ctx context.Context, pos position) (docs []document, err error) {
-		if ctx = query.WithDemand(ctx, demand); upgrading { // only the successor has a watermark
-			ctx = query.WithDemand(ctx, r.demand(r.projector(), exact))
-		}
+		ctx = r.sinkContext(ctx, exact)
 		docs = make([]document, len(ids))
 		for i, id := range ids {
 			if docs[i], err = s.readDocument(ctx, r, id, pos, exact); err != nil {
@@ -191,7 +188,7 @@ func (s *documentRoutes) findExactly(ctx context.Context, r *viewReader, ids []s
 		}
 		return docs, nil
 	}
-	if exact || upgrading {
+	if exact || IsUnreadable(r.projector()) {
 		if read := s.mirror.begin(r, waitFor, ids, readSink); read != nil {
 			return read.run(ctx, f, least, nil)
 		}
@@ -317,7 +314,7 @@ func (s *documentRoutes) lookUp(ctx context.Context, r *viewReader, in *lookupIn
 	if err != nil {
 		return nil, err
 	}
-	ctx = query.WithDemand(ctx, r.demand(r.projector(), in.After != ""))
+	ctx = r.sinkContext(ctx, in.After != "")
 	pos, err := s.wait.reach(ctx, r.projector(), r.scope().byLookup(lookup, values), in.Freshness, 0)
 	if err != nil {
 		return nil, err

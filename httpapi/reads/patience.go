@@ -35,14 +35,10 @@ func (r *viewReader) awaitRepeat(ctx context.Context, p *route.Problem, failed t
 	return backoff.Sleep(ctx, min(max(spent/2, repeatPauseMin), repeatPauseMax)) == nil
 }
 
-// demand returns what a read needs from the sink of a projector. exact means that the request has a token or a version.
-// Call demand before waiting for either.
-func (r *viewReader) demand(p Projector, exact bool) query.Demand {
-	switch {
-	case r.view.Frozen() != nil:
-		return query.Demand{}
-	case exact:
-		return query.Demand{Generation: p.Status().Generation}
+// sinkContext returns the context for reading a sink. exact means that the request has a token, a version or a cursor.
+func (r *viewReader) sinkContext(ctx context.Context, exact bool) context.Context {
+	if exact || r.view.Frozen() != nil {
+		return ctx
 	}
-	return query.Demand{Lenient: true}
+	return query.Leniently(ctx)
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/views/query"
 )
 
 // findRowVersion returns a document that shows at least the version of its root row that the request names. Such a
@@ -20,16 +19,15 @@ func (s *documentRoutes) findRowVersion(ctx context.Context, r *viewReader, in *
 	if field == "" {
 		return readResult{}, route.BadQuery("min_row_version", in.MinRow, "view %s does not declare which field has the version of a row; add version: FIELD to the view", r.name())
 	}
-	demand := r.demand(r.projector(), true)
 	read := s.mirror.begin(r, in.WaitFor, []string{in.ID}, func(ctx context.Context, pos position) ([]document, error) {
-		doc, err := s.readDocument(query.WithDemand(ctx, demand), r, in.ID, pos, false)
+		doc, err := s.readDocument(ctx, r, in.ID, pos, false)
 		return []document{doc}, err
 	})
 	if read == nil {
 		if _, err := s.wait.reach(ctx, r.projector(), r.scope().byIDs(in.ID), in.Freshness, least); err != nil {
 			return readResult{}, err
 		}
-		doc, pos, err := s.readRowVersion(query.WithDemand(ctx, demand), r, in)
+		doc, pos, err := s.readRowVersion(ctx, r, in)
 		return readResult{docs: []document{doc}, pos: pos, from: route.FromSink}, err
 	}
 	var shown int64

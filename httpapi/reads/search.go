@@ -63,7 +63,7 @@ func (s *searchRoutes) searchView(ctx context.Context, r *viewReader, in *search
 			return nil, err
 		}
 	}
-	ctx = query.WithDemand(ctx, r.demand(sink.Projector, in.After != "" || in.Cursor != ""))
+	ctx = r.sinkContext(ctx, in.After != "" || in.Cursor != "")
 	q := &request.Query
 	var pos, shown position
 	if in.Cursor == "" {

@@ -381,8 +381,8 @@ func check(t testing.TB, err error) {
 	}
 }
 
-func (*memory) Remembers() time.Duration { return 0 }
-func (*memory) Pushbacks() uint64        { return 0 }
+func (*memory) Leave()            {}
+func (*memory) Pushbacks() uint64 { return 0 }
 
 func (m *memory) Count(context.Context) (int64, bool, error) { return 0, false, nil }
 

@@ -10,7 +10,7 @@
 //   - Data that Redis has lost is noticed. Redis counts the writes of a generation, and this process remembers the
 //     highest count that it has seen. If Redis returns a lower count, it was emptied, restored or failed over to an
 //     older copy. Then reads return ErrUnavailable and writes sink.ErrLost, until the lost data is written again.
-//     A lenient read (query.Demand) is answered as soon as the generation was opened again.
+//     A lenient read (query.Leniently) is answered as soon as the generation was opened again.
 //
 // A Client is a connection to Redis. A Store keeps the documents of one view in it (sink.Store), and a Reader
 // reads them. Package views composes the documents, and package projectors decides when they are written.

@@ -88,7 +88,12 @@ func refusal(err error, term uint64) error {
 		return err
 	}
 	_, text, _ := strings.Cut(reply.Error(), "TERM")
-	stored, err := parseTerm(strings.TrimSpace(text))
+	return termRefusal(strings.TrimSpace(text), term)
+}
+
+// termRefusal returns the error for a value of the key term that is not the expected one.
+func termRefusal(text string, term uint64) error {
+	stored, err := parseTerm(text)
 	switch {
 	case err != nil:
 		return err

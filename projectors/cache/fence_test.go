@@ -9,6 +9,7 @@ import (
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/views/query"
 )
 
 func fenced(t *testing.T, s *Store, term uint64) *Store {
@@ -37,7 +38,12 @@ func TestReplacedReaderWritesNothing(t *testing.T) {
 	fenced(t, c.Store(orders), 2)
 	before := dump(t, c)
 	src := &source{offset: 5, documents: map[string]views.Document{"1": order("1", "7", "", `"composed"`)}}
-	page, err := NewReader(old, src.compose).Lookup(t.Context(), byCustomer, "7", "", 10)
+	reader := NewReader(old, src.compose)
+	if _, err := reader.Lookup(t.Context(), byCustomer, "7", "", 10); !errors.Is(err, query.ErrUnavailable) {
+		t.Errorf("a read that relies on the old term: %v", err)
+	}
+	old.Leave()
+	page, err := reader.Lookup(t.Context(), byCustomer, "7", "", 10)
 	if err != nil || len(page.Documents) != 1 {
 		t.Errorf("page %+v, %v", page, err)
 	}

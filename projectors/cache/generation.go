@@ -8,7 +8,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/projectors/sink"
@@ -20,38 +19,38 @@ type generation struct {
 	number int
 	record record
 	keys   keys
-	term   uint64 // of its writes; 0 without a cluster
+	*session
+}
 
-	// seen is the highest count of writes that Redis has returned. Redis applies commands in order and loses them from
-	// the end. So a lower count means that an acknowledged write was lost, and any other count that none was.
+// session is the use of a generation under one term. Its marks are a count of the calls of the write script.
+type session = sink.Session[*counts]
+
+// counts has what this process knows of the writes to a generation.
+type counts struct {
+	// seen is the highest count that Redis has returned. Redis applies commands in order and loses them from the end. So
+	// a lower count means that an acknowledged write was lost, and any other count that none was.
 	seen atomic.Int64
-	// begun is the count when the generation was opened, and acknowledged how many writes of this object Redis has
-	// answered since.
+	// begun is the count at the start of the session, and acknowledged how many writes Redis has answered since.
 	begun        int64
 	acknowledged atomic.Int64
-	// lost is set when a loss was noticed, or when the generation was opened again. It stays set.
-	lost atomic.Bool
-	// highest is the newest version handed to Write, or else the first checkpoint that was read.
-	highest atomic.Uint64
-	// awaited is the checkpoint to wait for before reads are answered again; 0 when there is nothing to wait for.
-	awaited atomic.Uint64
-	// fillsFrom is the oldest version that a reader may write back. In a cluster, the mirror of a new holder may be behind
-	// the checkpoint, and no later event would correct a document of it.
+	// fillsFrom is the oldest version that a reader may write back. The mirror of a new holder may be behind the
+	// checkpoint, and no later event would correct a document of it.
 	fillsFrom atomic.Uint64
 }
 
 var _ sink.Generation = (*generation)(nil)
 
-// lose records that Redis has lost data, and returns an error that wraps sink.ErrLost.
-func (g *generation) lose() error {
-	if !g.lost.Swap(true) {
-		g.store.client.log.Warn("redis lost data", "view", g.store.view, "generation", g.number)
-	}
-	return fmt.Errorf("generation %d: %w", g.number, sink.ErrLost)
-}
+// lose ends the session, and returns an error that wraps sink.ErrLost.
+func (g *generation) lose() error { return fmt.Errorf("generation %d: %w", g.number, g.Lose()) }
 
 // saw notes a count of writes.
-func (g *generation) saw(writes int64) { broadcast.Raise(&g.seen, writes) }
+func (g *generation) saw(writes int64) { broadcast.Raise(&g.Writes.seen, writes) }
+
+// hasMarks reports whether the values of the keys writes and term belong to a session, and include seen writes.
+func hasMarks(s *session, seen int64, writes, term any) bool {
+	n, ok := parseWrites(writes)
+	return ok && n >= seen && (s.Term == 0 || term == termText(s.Term))
+}
 
 // Checkpoint returns the checkpoint that was saved last. Runners and followers call it regularly, so it also checks
 // for evictions.
@@ -66,64 +65,57 @@ func (g *generation) Checkpoint(ctx context.Context) (sink.Checkpoint, bool, err
 	}
 	text, ok := values[0].(string)
 	if !ok {
-		g.fillsFrom.Store(0)
+		g.Writes.fillsFrom.Store(0)
 		return cp, false, nil
 	}
 	if err := jsonrecord.Decode([]byte(text), jsonrecord.First, &cp); err != nil {
 		return cp, false, sink.Fatalf("rebuild the view", "checkpoint of generation %d of %s cannot be read: %.200s", g.number, g.store.view, text)
 	}
-	if g.term != 0 {
-		g.fillsFrom.Store(uint64(cp.Offset))
+	if g.Term != 0 {
+		g.Writes.fillsFrom.Store(uint64(cp.Offset))
 	}
-	if !g.store.peeked.Load() && g.highest.Load() == 0 {
-		broadcast.Raise(&g.highest, uint64(cp.Offset)) // the writes of an earlier process can be lost, too
-	}
-	g.caughtUp(cp.Offset)
+	g.Reach(cp)
 	return cp, true, nil
-}
-
-// caughtUp is called with a checkpoint that Redis has. Once it covers every event whose documents were lost, reads are
-// answered again.
-func (g *generation) caughtUp(to event.Offset) {
-	if event.Offset(g.awaited.Load()) <= to {
-		g.awaited.Store(0)
-	}
 }
 
 // readUnlessLost reads keys of the generation, and checks in the same step that none of its data was lost.
 func (g *generation) readUnlessLost(ctx context.Context, keys ...string) ([]any, error) {
-	if g.lost.Load() {
+	if g.Err() != nil {
 		return nil, g.lose()
 	}
-	seen := g.seen.Load()
-	values, err := commandsOf(g.store.client).MGet(ctx, append([]string{g.keys.identity, g.keys.writes}, keys...)...).Result()
+	seen := g.Writes.seen.Load()
+	values, err := commandsOf(g.store.client).MGet(ctx, append([]string{g.keys.identity, g.keys.writes, g.store.termKey()}, keys...)...).Result()
 	if err != nil {
 		return nil, err
 	}
-	if writes, ok := parseWrites(values[1]); !ok || values[0] != g.record.Identity || writes < seen {
+	if term, _ := values[2].(string); g.Term != 0 && term > termText(g.Term) {
+		return nil, termRefusal(term, g.Term)
+	}
+	if values[0] != g.record.Identity || !hasMarks(g.session, seen, values[1], values[2]) {
 		return nil, g.lose()
 	}
-	return values[2:], nil
+	return values[3:], nil
 }
 
 // SaveCheckpoint saves the checkpoint beside the documents.
 func (g *generation) SaveCheckpoint(ctx context.Context, cp sink.Checkpoint) error {
-	if g.lost.Load() {
+	if g.Err() != nil {
 		return g.store.classify("save checkpoint", g.lose())
 	}
 	text, err := json.Marshal(cp)
 	if err != nil {
 		return g.store.classify("save checkpoint", err)
 	}
-	n, err := g.store.runUnder(ctx, g.term, checkpointScript, []string{g.keys.identity, g.keys.writes, g.keys.checkpoint},
-		g.record.Identity, g.seen.Load(), text)
+	g.Sending(cp.Offset)
+	n, err := g.store.runUnder(ctx, g.Term, checkpointScript, []string{g.keys.identity, g.keys.writes, g.keys.checkpoint},
+		g.record.Identity, g.Writes.seen.Load(), text)
 	if err != nil {
 		return g.store.classify("save checkpoint", g.refused(err))
 	}
 	if n == scriptLost {
 		return g.store.classify("save checkpoint", g.lose())
 	}
-	g.caughtUp(cp.Offset)
+	g.Reach(cp)
 	return nil
 }
 

@@ -29,7 +29,7 @@ func wantLost(t *testing.T, s *Store, g *generation) {
 		},
 	}
 	for _, name := range []string{"get", "look up", "checkpoint", "save checkpoint", "ids", "write"} {
-		g.lost.Store(false)
+		g = s.opened(sink.Info{Number: g.number}, g.record, g.Writes.seen.Load()) // a session that has not noticed
 		want := sink.ErrLost
 		if name == "get" || name == "look up" {
 			want = query.ErrUnavailable
@@ -38,7 +38,7 @@ func wantLost(t *testing.T, s *Store, g *generation) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if !g.lost.Load() {
+	if g.Err() == nil {
 		t.Error("the generation does not remember that it lost data")
 	}
 }
@@ -54,7 +54,7 @@ func TestEmptied(t *testing.T) {
 		t.Fatalf("generations of an empty Redis: %v, %v", infos, err)
 	}
 	// The same number is used again, because nothing records that it was used before.
-	_, again := liveStore(t, c, orders)
+	s, again := liveStore(t, c, orders)
 	mustWrite(t, again, 2, order("1", "7", "", "2"))
 	wantDocument(t, s, "1", "2 @2")
 	if _, err := g.Write(t.Context(), 9, []views.Document{gone("1")}); !errors.Is(err, sink.ErrLost) {
@@ -117,7 +117,7 @@ func TestOlderCopyTwice(t *testing.T) {
 func TestRepeatedAfterAFailOver(t *testing.T) {
 	c := testClient(t, nil)
 	_, g := liveStore(t, c, orders)
-	older, before := dump(t, c), g.seen.Load()
+	older, before := dump(t, c), g.Writes.seen.Load()
 	for n := range 3 {
 		mustWrite(t, g, 5, order(fmt.Sprint(n), "7", "", "5"))
 	}
@@ -168,8 +168,8 @@ func TestOpenAgainDuringARead(t *testing.T) {
 	must(t, err)
 	_, err = s.Open(t.Context(), 1)
 	must(t, err)
-	if err := trust.check(values[0]); !errors.Is(err, errMoved) {
-		t.Errorf("the read ends with %v, want it to be repeated", err)
+	if err := trust.check(values[0], nil); err != nil {
+		t.Errorf("the read ends with %v", err)
 	}
 }
 
@@ -233,9 +233,10 @@ func TestWritesOfAnEarlierProcessAreLost(t *testing.T) {
 		must(t, err)
 		restore(t, c, older)
 	}
-	for demand, want := range map[query.Demand]error{{}: query.ErrUnavailable, {Lenient: true}: nil, {Lenient: true, Generation: 2}: query.ErrUnavailable} {
-		if _, _, err := s.Get(query.WithDemand(t.Context(), demand), "1"); !errors.Is(err, want) {
-			t.Errorf("%+v: %v, want %v", demand, err, want)
-		}
+	if _, _, err := s.Get(t.Context(), "1"); !errors.Is(err, query.ErrUnavailable) {
+		t.Errorf("read: %v", err)
+	}
+	if _, _, err := s.Get(query.Leniently(t.Context()), "1"); err != nil {
+		t.Errorf("lenient read: %v", err)
 	}
 }

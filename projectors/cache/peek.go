@@ -10,34 +10,20 @@ import (
 // and reads return ErrUnavailable if Redis has lost a write that the checkpoint covers.
 func (s *Store) PeekCheckpoint(ctx context.Context, number int) (cp sink.Checkpoint, ok bool, err error) {
 	s.peeked.Store(true)
-	g, err := s.peek(ctx, number)
+	g, err := s.Open(ctx, number)
 	if err != nil {
 		return cp, false, err
 	}
 	if cp, ok, err = g.Checkpoint(ctx); err != nil {
 		return cp, false, err
 	}
-	values, err := g.readUnlessLost(ctx, g.keys.writes)
+	opened := g.(*generation)
+	values, err := opened.readUnlessLost(ctx, opened.keys.writes)
 	if err != nil {
 		return cp, false, s.classify("read checkpoint", err)
 	}
 	if writes, valid := parseWrites(values[0]); valid {
-		g.saw(writes)
+		opened.saw(writes)
 	}
 	return cp, ok, nil
-}
-
-// peek returns the object of a generation. It reads the generation again after a loss.
-func (s *Store) peek(ctx context.Context, number int) (*generation, error) {
-	s.mu.Lock()
-	g := s.opened[number]
-	s.mu.Unlock()
-	if g != nil && !g.lost.Load() {
-		return g, nil
-	}
-	opened, err := s.Open(ctx, number)
-	if err != nil {
-		return nil, err
-	}
-	return opened.(*generation), nil
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/views/query"
@@ -24,7 +23,7 @@ const (
 	Deleted              // it does not exist, as of Version
 )
 
-// errMoved means that another generation went live between two steps of a read, or that the live one was opened again.
+// errMoved means that another generation went live between two steps of a read.
 var errMoved = errors.New("the live generation has changed")
 
 // moves is how often a read follows the pointer to the live generation before it gives up.
@@ -42,7 +41,7 @@ func (s *Store) Get(ctx context.Context, id string) (query.Document, State, erro
 	return query.Document{}, Missing, s.classify("get document", fmt.Errorf("%w: %w", query.ErrUnavailable, errMoved))
 }
 
-// get reads a document, the pointer and the count of writes in one atomic step.
+// get reads a document, the pointer, the count of writes and the term in one atomic step.
 func (s *Store) get(ctx context.Context, id string, moved bool) (query.Document, State, error) {
 	p, err := s.pointer(ctx, moved)
 	if err != nil {
@@ -56,7 +55,7 @@ func (s *Store) get(ctx context.Context, id string, moved bool) (query.Document,
 	if err := s.follow(p, got.live); err != nil {
 		return query.Document{}, Missing, err
 	}
-	if err := trust.check(got.writes); err != nil {
+	if err := trust.check(got.writes, got.term); err != nil {
 		return query.Document{}, Missing, err
 	}
 	text, ok := got.document.(string)
@@ -74,21 +73,21 @@ func (s *Store) get(ctx context.Context, id string, moved bool) (query.Document,
 }
 
 // fetched has the value of a document's key, and those of the keys that validate it. A missing key has nil.
-type fetched struct{ document, live, writes any }
+type fetched struct{ document, live, writes, term any }
 
 // fetch reads documents with one command.
 func (s *Store) fetch(ctx context.Context, p *pointer, ids []string) ([]fetched, error) {
-	keys := make([]string, len(ids), len(ids)+2)
+	keys := make([]string, len(ids), len(ids)+3)
 	for i, id := range ids {
 		keys[i] = p.keys.documents + id
 	}
-	values, err := s.readKeys(ctx, append(keys, s.liveKey(), p.keys.writes)...)
+	values, err := s.readKeys(ctx, append(keys, s.liveKey(), p.keys.writes, s.termKey())...)
 	if err != nil {
 		return nil, err
 	}
 	all := make([]fetched, len(ids))
 	for i := range all {
-		all[i] = fetched{document: values[i], live: values[len(ids)], writes: values[len(ids)+1]}
+		all[i] = fetched{document: values[i], live: values[len(ids)], writes: values[len(ids)+1], term: values[len(ids)+2]}
 	}
 	return all, nil
 }
@@ -129,8 +128,8 @@ func (s *Store) follow(p *pointer, live any) error {
 	}
 	s.live.CompareAndSwap(p, nil)
 	if live == nil {
-		if g := s.generation(p.number, p.record.Identity); g != nil {
-			return fmt.Errorf("%w: %w", s.noPointer(), g.lose())
+		if session := s.Of(p.number, p.record.Identity); session != nil {
+			return fmt.Errorf("%w: %w", s.noPointer(), session.Lose())
 		}
 		return s.noPointer()
 	}
@@ -143,41 +142,26 @@ func (s *Store) noPointer() error {
 
 // lossCheck checks whether the result of a read can be used, or Redis has lost data. It is created before the read.
 type lossCheck struct {
-	g       *generation // nil when this process has not opened the generation: then there is nothing to compare with
+	session *session // nil when this process has not opened the generation: then there is nothing to compare with
 	seen    int64
-	refusal error // why the generation could not meet the demand when the read began
+	refusal error // see sink.Sessions.Reading
 }
 
-func (s *Store) lossCheck(ctx context.Context, p *pointer) lossCheck {
-	demand := query.DemandOf(ctx)
-	t := lossCheck{g: s.generation(p.number, p.record.Identity), refusal: demand.Admit(p.number)}
-	if t.g == nil {
-		return t
-	}
-	t.seen = t.g.seen.Load()
-	if awaited := t.g.awaited.Load(); awaited != 0 && !demand.Lenient {
-		t.refusal = fmt.Errorf("%w: it has lost data and is catching up to offset %v", query.ErrUnavailable, event.Offset(awaited))
+func (s *Store) lossCheck(ctx context.Context, p *pointer) (t lossCheck) {
+	if t.session, t.refusal = s.Reading(ctx, p.number, p.record.Identity); t.session != nil {
+		t.seen = t.session.Writes.seen.Load()
 	}
 	return t
 }
 
-func (t lossCheck) check(writes any) error {
-	if t.g == nil && writes == nil {
+func (t lossCheck) check(writes, term any) error {
+	switch {
+	case t.session == nil && writes == nil:
 		return fmt.Errorf("%w: %w", query.ErrUnavailable, sink.ErrLost)
+	case t.session != nil && (t.session.Err() != nil || !hasMarks(t.session, t.seen, writes, term)):
+		return fmt.Errorf("%w: %w", query.ErrUnavailable, t.session.Lose())
 	}
-	if t.g == nil {
-		return t.refusal
-	}
-	if n, ok := parseWrites(writes); !ok || n < t.seen {
-		return fmt.Errorf("%w: %w", query.ErrUnavailable, t.g.lose())
-	}
-	if !t.g.lost.Load() {
-		return t.refusal
-	}
-	if now := t.g.store.generation(t.g.number, t.g.record.Identity); now != nil && now != t.g {
-		return errMoved // it was opened again during the read, and only the new object knows whether data was lost
-	}
-	return fmt.Errorf("%w: %w", query.ErrUnavailable, t.g.lose())
+	return t.refusal
 }
 
 // lookedUp is a page and the generation that it was read from.
@@ -216,7 +200,7 @@ func (s *Store) lookup(ctx context.Context, lookup, value, after string, limit i
 	if err := s.follow(p, answer[0]); err != nil {
 		return found, err
 	}
-	if err := trust.check(answer[1]); err != nil {
+	if err := trust.check(answer[1], answer[2]); err != nil {
 		return found, err
 	}
 	if err := s.trustAbsence(ctx, p); err != nil {
@@ -226,7 +210,7 @@ func (s *Store) lookup(ctx context.Context, lookup, value, after string, limit i
 	if index < 0 {
 		return found, fmt.Errorf("%w: %q", query.ErrNoLookup, lookup)
 	}
-	found.Page, err = s.page(ctx, p, index, value, answer[2:])
+	found.Page, err = s.page(ctx, p, index, value, answer[3:])
 	return found, err
 }
 

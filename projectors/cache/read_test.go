@@ -14,9 +14,9 @@ func TestSharedCommandEqualsSingleOnes(t *testing.T) {
 	all, err := s.fetch(t.Context(), p, ids)
 	must(t, err)
 	for i, id := range ids {
-		one, err := s.readEach(t.Context(), p.keys.documents+id, s.liveKey(), p.keys.writes)
+		one, err := s.readEach(t.Context(), p.keys.documents+id, s.liveKey(), p.keys.writes, s.termKey())
 		must(t, err)
-		if all[i] != (fetched{one[0], one[1], one[2]}) {
+		if all[i] != (fetched{one[0], one[1], one[2], one[3]}) {
 			t.Errorf("%q is %v alone, and %v with others", id, one, all[i])
 		}
 	}

@@ -63,7 +63,7 @@ func (r *Reader) get(ctx context.Context, id string) (query.Document, error) {
 		return doc, query.ErrNotFound
 	}
 	docs, err := r.fill(ctx, []string{id})
-	if errors.Is(err, query.ErrUnavailable) && query.DemandOf(ctx).Lenient && r.store.keepsAll() {
+	if errors.Is(err, query.ErrUnavailable) && query.IsLenient(ctx) && r.store.keepsAll() {
 		return doc, query.ErrNotFound // the mirror is being loaded, or is on another node
 	}
 	if err != nil {
@@ -162,8 +162,8 @@ func (r *Reader) composed(ctx context.Context, ids []string) ([]views.Document, 
 // has opened it. It does not write documents that do not exist, because readers can ask for any id. If it fails, the
 // next reader composes the documents again.
 func (r *Reader) refill(ctx context.Context, p *pointer, version event.Offset, docs []views.Document) {
-	g := r.store.generation(p.number, p.record.Identity)
-	if g == nil || p.record.Hash != r.store.hash || uint64(version) < g.fillsFrom.Load() {
+	g := &generation{store: r.store, number: p.number, record: p.record, keys: p.keys, session: r.store.Of(p.number, p.record.Identity)}
+	if g.session == nil || p.record.Hash != r.store.hash || uint64(version) < g.Writes.fillsFrom.Load() {
 		return
 	}
 	docs = slices.DeleteFunc(slices.Clone(docs), func(d views.Document) bool { return d.Body == nil })

@@ -65,7 +65,7 @@ func (s *Store) readLookup(ctx context.Context, p *pointer, r pageRequest) ([]an
 		}
 		page = append(page, id, doc[0])
 	}
-	answer, err = s.readEach(ctx, s.liveKey(), p.keys.writes)
+	answer, err = s.readEach(ctx, s.liveKey(), p.keys.writes, s.termKey())
 	return append(answer, page...), err
 }
 

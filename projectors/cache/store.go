@@ -181,8 +181,9 @@ func (s *Store) Create(ctx context.Context, info sink.Info) (sink.Generation, er
 	if err != nil {
 		return nil, s.classify("create generation", err)
 	}
-	g := s.remember(info.Number, r, 0)
-	g.fillsFrom.Store(0) // no other process has written it
+	g := s.opened(sink.Info{Number: info.Number}, r, 0)
+	g.Sending(0)
+	g.Writes.fillsFrom.Store(0) // no other process has written it
 	return g, nil
 }
 
@@ -202,7 +203,7 @@ func (s *Store) Open(ctx context.Context, number int) (sink.Generation, error) {
 		return nil, s.classify("open generation", errGone(number))
 	}
 	k := generationKeys(s.key, number)
-	values, err := commandsOf(s.client).MGet(ctx, k.identity, k.writes).Result()
+	values, err := commandsOf(s.client).MGet(ctx, k.identity, k.writes, s.liveKey()).Result()
 	if err != nil {
 		return nil, s.classify("open generation", err)
 	}
@@ -210,7 +211,8 @@ func (s *Store) Open(ctx context.Context, number int) (sink.Generation, error) {
 	if values[0] != r.Identity || !ok {
 		return nil, s.classify("open generation", errGone(number))
 	}
-	return s.remember(number, r, writes), nil
+	live := values[2] == pointerText(number, r.Identity) && !s.peeked.Load()
+	return s.opened(sink.Info{Number: number, Live: live}, r, writes), nil
 }
 
 // errGone is the error of a generation that was removed or evicted, wholly or in part. A runner does not repeat the call.
@@ -218,36 +220,15 @@ func errGone(number int) error {
 	return fmt.Errorf("%d: %w: %w", number, sink.ErrNoGeneration, sink.ErrLost)
 }
 
-// remember returns a new object for a generation, with the count of writes that Redis has returned. If this process has
-// seen a higher count, Redis has lost writes. Then reads fail until the checkpoint covers again what was written.
-func (s *Store) remember(number int, r record, writes int64) *generation {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	g := &generation{store: s, number: number, record: r, keys: generationKeys(s.key, number), begun: writes, term: s.term.Load()}
-	g.seen.Store(writes)
-	if g.term != 0 {
-		g.fillsFrom.Store(math.MaxUint64) // until the checkpoint is read
+// opened returns a generation for which Redis has just returned a count of writes.
+func (s *Store) opened(info sink.Info, r record, writes int64) *generation {
+	term, fresh := s.term.Load(), &counts{begun: writes}
+	fresh.seen.Store(writes)
+	if term != 0 {
+		fresh.fillsFrom.Store(math.MaxUint64) // until the checkpoint is read
 	}
-	if old := s.opened[number]; old != nil && old.record.Identity == r.Identity {
-		g.highest.Store(old.highest.Load())
-		g.awaited.Store(old.awaited.Load())
-		if old.lost.Load() || old.seen.Load() > writes {
-			g.awaited.Store(max(old.highest.Load(), old.awaited.Load()))
-		}
-		old.lost.Store(true)
-	}
-	s.opened[number] = g
-	return g
-}
-
-// generation returns the object of the generation, if this process has opened it.
-func (s *Store) generation(number int, identity string) *generation {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if g := s.opened[number]; g != nil && g.record.Identity == identity {
-		return g
-	}
-	return nil
+	session := s.Sessions.Open(info, r.Identity, term, fresh, func(last *counts) bool { return last.seen.Load() <= writes })
+	return &generation{store: s, number: info.Number, record: r, keys: generationKeys(s.key, info.Number), session: session}
 }
 
 // record reads the record of a generation. It returns false if there is none, or if it cannot be decoded.
@@ -276,18 +257,17 @@ func (s *Store) Promote(ctx context.Context, number int) error {
 		return s.classify("promote generation", err)
 	}
 	seen := int64(0)
-	if g := s.generation(number, r.Identity); g != nil {
-		seen = g.seen.Load()
+	if session := s.Of(number, r.Identity); session != nil {
+		seen = session.Writes.seen.Load()
 	}
 	k := generationKeys(s.key, number)
-	n, err := s.runUnder(ctx, s.term.Load(), promoteScript, []string{s.liveKey(), k.identity, k.writes}, number, r.Identity, seen)
-	if err != nil {
-		return s.classify("promote generation", err)
-	}
-	if n == scriptLost {
-		return s.classify("promote generation", fmt.Errorf("%d: %w", number, sink.ErrLost))
-	}
-	return nil
+	return s.classify("promote generation", s.Sessions.Promote(number, func() error {
+		n, err := s.runUnder(ctx, s.term.Load(), promoteScript, []string{s.liveKey(), k.identity, k.writes}, number, r.Identity, seen)
+		if n == scriptLost {
+			return fmt.Errorf("%d: %w", number, sink.ErrLost)
+		}
+		return err
+	}))
 }
 
 // classify adds the view, the operation and the class to an error.

@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"context"
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/servers"
@@ -19,6 +20,27 @@ func runSuite(t *testing.T, connect func(t *testing.T) *Client) {
 		t.Helper()
 		c := connect(t) // a client has no state of a view
 		return func() sinktest.Sink { return sinkOf(c.Store(view)) }
+	})
+}
+
+func TestRestores(t *testing.T) {
+	sinktest.RunRestores(t, func(t *testing.T, view *views.View) sinktest.Restorable {
+		c := testClient(t, nil)
+		s := c.Store(view)
+		return sinktest.Restorable{
+			Store: s,
+			Save: func() func() {
+				copied := dump(t, c)
+				return func() { restore(t, c, copied) }
+			},
+			Reads: map[string]func(context.Context) ([]byte, error){
+				"get": func(ctx context.Context) ([]byte, error) {
+					doc, _, err := s.Get(ctx, "1")
+					return doc.Body, err
+				},
+				"lookup": sinktest.FirstOfLookup(view, s.Lookup),
+			},
+		}
 	})
 }
 

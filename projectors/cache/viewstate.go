@@ -19,13 +19,14 @@ type viewState struct {
 	checked  atomic.Pointer[evictionCheck] // the last one; nil before the first
 	checking chan struct{}                 // has an element while a check runs
 
+	sink.Sessions[*counts]
+
 	mu      sync.Mutex
-	opened  map[int]*generation // the newest object of each generation that was opened or created
-	readers map[string]*Reader  // by the hash of their definition
+	readers map[string]*Reader // by the hash of their definition
 }
 
 func newViewState() *viewState {
-	return &viewState{opened: map[int]*generation{}, readers: map[string]*Reader{}, checking: make(chan struct{}, 1)}
+	return &viewState{readers: map[string]*Reader{}, checking: make(chan struct{}, 1)}
 }
 
 // Redefined returns a store of the same documents with another definition of the view. It is the only way to have two

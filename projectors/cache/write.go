@@ -9,7 +9,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
@@ -17,7 +16,7 @@ import (
 // Write puts and deletes documents. If a transient error occurs after some of them were written, only the others fail.
 // Without this, a Redis so slow that it never completes a whole Write would get the same documents for ever.
 func (g *generation) Write(ctx context.Context, version event.Offset, docs []views.Document) ([]sink.Failure, error) {
-	broadcast.Raise(&g.highest, uint64(version))
+	g.Sending(version)
 	done, err := g.write(ctx, version, docs)
 	err = g.store.classify("write documents", err)
 	if err == nil || done == 0 || ctx.Err() != nil || sink.Class(err) != sink.Transient || errors.Is(err, sink.ErrLost) {
@@ -39,7 +38,7 @@ func (g *generation) write(ctx context.Context, version event.Offset, docs []vie
 		}
 	}
 	for done < len(docs) {
-		if g.lost.Load() {
+		if g.Err() != nil {
 			return done, g.lose()
 		}
 		n, err := g.writeSome(ctx, version, docs[done:])
@@ -54,7 +53,7 @@ func (g *generation) write(ctx context.Context, version event.Offset, docs []vie
 // writeSome writes as many documents as are sent together now.
 func (g *generation) writeSome(ctx context.Context, version event.Offset, docs []views.Document) (n int, err error) {
 	cfg, room := &g.store.client.cfg, g.store.client.size
-	seen, most := g.seen.Load(), room.Bytes()
+	seen, most := g.Writes.seen.Load(), room.Bytes()
 	calls, sent := make([]call, 0, cfg.PipelineSize), 0
 	for n < len(docs) && len(calls) < cfg.PipelineSize && (sent == 0 || sent < most) {
 		size := batchLen(docs[n:], cfg.BatchDocuments, min(cfg.BatchBytes, most))
@@ -123,7 +122,7 @@ func (g *generation) call(version event.Offset, seen int64, docs []views.Documen
 		c.args = append(c.args, text[key:value])
 		from = value
 	}
-	c.script, c.keys, c.args = g.store.withTerm(g.term, writeScript, c.keys, c.args)
+	c.script, c.keys, c.args = g.store.withTerm(g.Term, writeScript, c.keys, c.args)
 	return c
 }
 
@@ -135,7 +134,7 @@ func (g *generation) send(ctx context.Context, seen int64, calls []call) error {
 		answers, err = pipeline(ctx, g.store.client, calls, true)
 	}
 	if err != nil {
-		return g.refused(refusal(err, g.term))
+		return g.refused(refusal(err, g.Term))
 	}
 	for _, answer := range answers {
 		writes, err := answer.Int64()
@@ -149,7 +148,7 @@ func (g *generation) send(ctx context.Context, seen int64, calls []call) error {
 	}
 	// If the client repeats calls on a server that has taken over, they do not notice a loss, because they were
 	// prepared before it. So the count must include every acknowledged call.
-	if g.acknowledged.Add(int64(len(answers))) > g.seen.Load()-g.begun {
+	if g.Writes.acknowledged.Add(int64(len(answers))) > g.Writes.seen.Load()-g.Writes.begun {
 		return g.lose()
 	}
 	return nil

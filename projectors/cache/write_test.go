@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -137,8 +138,8 @@ func TestModel(t *testing.T) {
 		must(t, commandsOf(c).Del(t.Context(), s.liveKey()).Err())
 		s.live.Store(nil)
 		_, g := liveStore(t, c, orders)
-		g.store = s
-		s.remember(1, g.record, 0)
+		s.Leave()
+		g = s.opened(sink.Info{Number: 1, Live: true}, g.record, 0)
 		model := map[string]views.Document{}
 		versions := map[string]event.Offset{}
 		names := rapid.SampledFrom([]string{"1", "2", "10", "a:b", "a%3Ab", "é"})

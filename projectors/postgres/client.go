@@ -2,13 +2,11 @@ package postgres
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/semaphore"
 
 	"github.com/lanternist/lanternist/internal/row"
@@ -82,61 +80,6 @@ func (c *Client) bounded(ctx context.Context) (context.Context, context.CancelFu
 
 // table writes the name of a table of the schema as SQL.
 func (c *Client) table(name string) string { return quote(c.cfg.Schema, name) }
-
-// inspect compares the writes that the server of a new session has with those that were acknowledged. Sessions end when
-// another server takes over, so this finds every loss before a document is read or a checkpoint is saved.
-func (c *Client) inspect(ctx context.Context, conn *pgx.Conn) error {
-	acknowledged := map[*generation][]int64{}
-	var identities []string
-	c.mu.Lock()
-	for identity, g := range c.open {
-		if !g.lost.Load() && g.highest.Load() > 0 {
-			acknowledged[g], identities = g.acknowledged(), append(identities, identity)
-		}
-	}
-	c.mu.Unlock()
-	if len(identities) == 0 {
-		return nil
-	}
-	stored, err := c.countWrites(ctx, conn, identities)
-	if err != nil {
-		return fmt.Errorf("count writes: %w", err)
-	}
-	for g, writes := range acknowledged {
-		for slot := range writes {
-			if len(stored[g.identity]) == 0 || writes[slot] > stored[g.identity][slot] {
-				_ = g.lose() // the next write and the next read return the error
-				break
-			}
-		}
-	}
-	return nil
-}
-
-// countWrites reads the numbers of writes that a server has, by identity and slot. A generation that it does not have
-// is left out.
-func (c *Client) countWrites(ctx context.Context, from querier, identities []string) (map[string][]int64, error) {
-	stored := map[string][]int64{}
-	rows, err := from.Query(ctx, `SELECT identity, slot, writes FROM `+c.table(writersTable)+` WHERE identity = ANY ($1)`, identities)
-	if err == nil {
-		var identity string
-		var slot int
-		var writes int64
-		_, err = pgx.ForEachRow(rows, []any{&identity, &slot, &writes}, func() error {
-			if stored[identity] == nil {
-				stored[identity] = make([]int64, cap(c.writers))
-			}
-			if slot < cap(c.writers) {
-				stored[identity][slot] = writes
-			}
-			return nil
-		})
-	}
-	if isMissing(err) {
-		return nil, nil
-	}
-	return stored, err
-}
 
 // Store returns the store of a view. A process must have only one for each view.
 func (c *Client) Store(view View) *Store {

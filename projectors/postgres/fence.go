@@ -53,8 +53,8 @@ func (s *Store) raiseTerm(ctx context.Context, tx *pgx.Conn, term uint64) error 
 	return s.stampWriters(ctx, tx, term)
 }
 
-// prepareTerms adds _terms and the column of _writers to the schema, once. Neither rewrites a table, and a process without
-// a cluster ignores both.
+// prepareTerms adds _terms and the column of _writers to the schema, once. Neither rewrites a table, and a store without
+// a term ignores both.
 func (s *Store) prepareTerms(ctx context.Context) error {
 	c := s.client
 	if ready, err := c.hasTerms(ctx, c.pool); err != nil || ready {
@@ -124,21 +124,21 @@ func (s *Store) holdTerm(ctx context.Context, from querier, term uint64) error {
 	return nil
 }
 
-// slotHasTerm returns the condition that a write adds for its row of _writers.
-func (g *generation) slotHasTerm() string {
-	if g.term == 0 {
+// slotHasTerm returns the condition that a row of _writers has a term.
+func slotHasTerm(term uint64) string {
+	if term == 0 {
 		return ""
 	}
-	return fmt.Sprintf(` AND term = %d`, g.term)
+	return fmt.Sprintf(` AND term = %d`, term)
 }
 
 // whileTermHolds returns a condition that locks and compares the view's term.
 func (g *generation) whileTermHolds() string {
-	if g.term == 0 {
+	if g.Term == 0 {
 		return ""
 	}
 	return fmt.Sprintf(` AND EXISTS (SELECT FROM %s AS held WHERE held.view = %s AND held.term = %d FOR SHARE)`,
-		g.store.client.table(termsTable), literal(g.store.view), g.term)
+		g.store.client.table(termsTable), literal(g.store.view), g.Term)
 }
 
 // lacksTerms reports whether the schema is known to have no terms, as after it was restored from an older copy.
@@ -150,7 +150,7 @@ func (g *generation) lacksTerms(ctx context.Context) bool {
 // refusal returns why a statement has not found the generation's rows: the view has a higher term, or the server has
 // lost data.
 func (g *generation) refusal(ctx context.Context) error {
-	if err := g.store.holdTerm(ctx, g.store.client.pool, g.term); err != nil && !errors.Is(err, sink.ErrLost) {
+	if err := g.store.holdTerm(ctx, g.store.client.pool, g.Term); err != nil && !errors.Is(err, sink.ErrLost) {
 		return err
 	}
 	return g.lose()

@@ -61,7 +61,7 @@ func TestFenceWaitsForOpenWrite(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err = l.Exec(ctx, `BEGIN; UPDATE `+old.client.table(writersTable)+` SET writes = writes + 1 WHERE slot = 0`+g.(*generation).slotHasTerm()); err == nil {
+	if _, err = l.Exec(ctx, `BEGIN; UPDATE `+old.client.table(writersTable)+` SET writes = writes + 1 WHERE slot = 0`+slotHasTerm(g.(*generation).Term)); err == nil {
 		now.UseTerm(2)
 		if err := now.Fence(ctx); !errors.Is(err, sink.ErrBlocked) || !strings.Contains(err.Error(), "application node's views") {
 			t.Errorf("Fence during a write: %v", err)

@@ -14,7 +14,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/projectors/sink"
 )
@@ -26,20 +25,12 @@ type generation struct {
 	*record
 	number int
 	table  string // as SQL
-	term   uint64 // of its writes; 0 without a cluster
+	*session
 
 	written  *writtenLayout
 	encoders sync.Pool
 	// filling is set from the creation until the first checkpoint, or until an id is written twice.
 	filling atomic.Bool
-
-	// writes has the number of writes that were acknowledged, by slot of _writers.
-	writes []atomic.Int64
-	// lost is set when the server has fewer writes than that. It stays set; the runner opens the generation again.
-	lost atomic.Bool
-	// highest is the newest version that was handed to Write, and awaited the checkpoint that reads wait for after a
-	// loss.
-	highest, awaited atomic.Uint64
 
 	tombstones tombstones
 
@@ -55,9 +46,10 @@ type generation struct {
 var _ sink.Generation = (*generation)(nil)
 
 // opened returns the generation that this process writes from now on, instead of an earlier one with the same identity.
-func (c *Client) opened(s *Store, r *record) *generation {
-	g := &generation{store: s, record: r, number: r.Number, table: c.table(r.table), writes: make([]atomic.Int64, cap(c.writers))}
-	g.term = s.term.Load()
+// writes has the numbers that the server has in _writers.
+func (c *Client) opened(s *Store, r *record, term uint64, writes []int64) *generation {
+	g := &generation{store: s, record: r, number: r.Number, table: c.table(r.table)}
+	g.session = s.sessions.Open(r.Info, r.identity, term, newCounts(writes), func(last counts) bool { return last.within(writes) })
 	g.uncounted.Store(true)
 	g.written = &writtenLayout{}
 	g.written.record.Store(r)
@@ -65,10 +57,6 @@ func (c *Client) opened(s *Store, r *record) *generation {
 	defer c.mu.Unlock()
 	if before := c.open[r.identity]; before != nil {
 		g.written = before.written // the earlier one may still be in use
-		g.highest.Store(before.highest.Load())
-		if g.awaited.Store(before.awaited.Load()); before.lost.Load() {
-			g.awaited.Store(before.highest.Load())
-		}
 	}
 	for identity, other := range c.open { // one that was retired, or replaced by another of its number
 		if other.store.view == s.view && other.number == r.Number && identity != r.identity {
@@ -93,94 +81,22 @@ func (c *Client) writing(identity string) *generation {
 	return c.open[identity]
 }
 
-// begin reads the numbers of writes that the server has. It adds slots when the client has more connections than the
-// one that created the generation.
-func (g *generation) begin(ctx context.Context) error {
-	c := g.store.client
-	ctx, cancel := c.bounded(ctx)
-	defer cancel()
-	if err := g.addSlots(ctx); err != nil {
-		return err
-	}
-	stored, err := c.countWrites(ctx, c.pool, []string{g.identity})
-	if err != nil {
-		return err
-	}
-	for slot, writes := range stored[g.identity] {
-		broadcast.Raise(&g.writes[slot], writes)
-	}
-	return nil
-}
-
-func (g *generation) addSlots(ctx context.Context) error {
-	c := g.store.client
-	insert := `INSERT INTO ` + c.table(writersTable) + ` (identity, slot) SELECT identity, n FROM ` + c.table(generationsTable) +
-		`, generate_series(0, $2::int - 1) AS n WHERE identity = $1 ON CONFLICT DO NOTHING`
-	if g.term == 0 {
-		_, err := c.pool.Exec(ctx, insert, g.identity, cap(c.writers))
-		return err
-	}
-	return c.pool.transact(ctx, func(tx *pgx.Conn) error {
-		if err := g.store.holdTerm(ctx, tx, g.term); err != nil {
-			return err
-		}
-		if _, err := tx.Exec(ctx, insert, g.identity, cap(c.writers)); err != nil {
-			return err
-		}
-		return g.store.stampWriters(ctx, tx, g.term)
-	})
-}
-
-// acknowledged returns the number of acknowledged writes by slot.
-func (g *generation) acknowledged() []int64 {
-	list := make([]int64, len(g.writes))
-	for slot := range list {
-		list[slot] = g.writes[slot].Load()
-	}
-	return list
-}
-
-// lose notes that the server has lost documents and returns the error that reports it.
-func (g *generation) lose() error {
-	if !g.lost.Swap(true) {
-		g.store.client.log.Warn("postgres lost documents", "view", g.store.view, "generation", g.number)
-	}
-	return fmt.Errorf("generation %d of %s: %w", g.number, g.store.view, sink.ErrLost)
-}
-
-// trusted returns an error while reads could show an older state than an earlier read did. A lenient read only waits
-// until the generation is opened again.
-func (g *generation) trusted(lenient bool) error {
-	if g.lost.Load() {
-		return errors.New("the server has lost documents")
-	}
-	if awaited := g.awaited.Load(); awaited != 0 && !lenient {
-		return fmt.Errorf("the server has lost documents, which are written again up to offset %v", event.Offset(awaited))
-	}
-	return nil
-}
-
-// caughtUp ends the wait after a loss when a checkpoint covers everything that was lost.
-func (g *generation) caughtUp(to event.Offset) {
-	if event.Offset(g.awaited.Load()) <= to {
-		g.awaited.Store(0)
-	}
-}
-
 // Checkpoint implements sink.Generation.
 func (g *generation) Checkpoint(ctx context.Context) (cp sink.Checkpoint, ok bool, err error) {
 	ctx, cancel := g.store.client.bounded(ctx)
 	defer cancel()
 	var text []byte
+	args := []any{g.identity, g.store.view, g.table}
+	marks := g.store.client.hasMarks(g.session, 1, &args)
 	err = g.store.client.pool.QueryRow(ctx, `SELECT checkpoint FROM `+g.store.client.table(generationsTable)+` WHERE identity = $1 AND view = $2
-		AND to_regclass($3) IS NOT NULL`, g.identity, g.store.view, g.table).Scan(&text)
-	if errors.Is(err, pgx.ErrNoRows) || isMissing(err) {
+		AND to_regclass($3) IS NOT NULL`+marks, args...).Scan(&text)
+	if errors.Is(err, pgx.ErrNoRows) || lacksMarks(err) {
 		return cp, false, classify(g.refusal(ctx))
 	}
 	if err != nil {
 		return cp, false, fmt.Errorf("read checkpoint of %s: %w", g.store.view, classify(err))
 	}
-	if g.lost.Load() {
+	if g.Err() != nil {
 		return cp, false, g.lose()
 	}
 	if text == nil {
@@ -189,16 +105,13 @@ func (g *generation) Checkpoint(ctx context.Context) (cp sink.Checkpoint, ok boo
 	if err := jsonrecord.Decode(text, jsonrecord.First, &cp); err != nil {
 		return cp, false, sink.Fatalf(hintRebuild, "checkpoint of generation %d of %s cannot be read: %.200s", g.number, g.store.view, text)
 	}
-	if g.highest.Load() == 0 {
-		broadcast.Raise(&g.highest, uint64(cp.Offset)) // the writes of an earlier process can be lost, too
-	}
-	g.caughtUp(cp.Offset)
+	g.Reach(cp)
 	return cp, true, nil
 }
 
 // SaveCheckpoint implements sink.Generation. It also removes old deletions, and merges pending lists.
 func (g *generation) SaveCheckpoint(ctx context.Context, cp sink.Checkpoint) error {
-	if g.lost.Load() {
+	if g.Err() != nil {
 		return g.lose()
 	}
 	g.filling.Store(false)
@@ -208,19 +121,18 @@ func (g *generation) SaveCheckpoint(ctx context.Context, cp sink.Checkpoint) err
 	}
 	ctx, cancel := g.store.client.bounded(ctx)
 	defer cancel()
-	// The server must have every acknowledged write. The session that runs the statement may be the first one of a
-	// server that has taken over.
-	c := g.store.client
-	done, err := c.pool.Exec(ctx, `UPDATE `+c.table(generationsTable)+` SET checkpoint = `+withHome("$1")+` WHERE identity = $2 AND view = $3
-		AND NOT EXISTS (SELECT FROM `+c.table(writersTable)+` AS w WHERE w.identity = $2 AND w.writes < ($4::bigint[])[w.slot + 1])`+g.whileTermHolds(),
-		string(text), g.identity, g.store.view, g.acknowledged())
-	if isMissing(err) || err == nil && done.RowsAffected() == 0 {
+	g.Sending(cp.Offset)
+	c, args := g.store.client, []any{string(text), g.identity, g.store.view}
+	marks := c.hasMarks(g.session, 2, &args)
+	done, err := c.pool.Exec(ctx, `UPDATE `+c.table(generationsTable)+` SET checkpoint = `+withHome("$1")+` WHERE identity = $2 AND view = $3`+
+		marks+g.whileTermHolds(), args...)
+	if lacksMarks(err) || err == nil && done.RowsAffected() == 0 {
 		return fmt.Errorf("save checkpoint of %s: %w", g.store.view, classify(g.refusal(ctx)))
 	}
 	if err != nil {
 		return fmt.Errorf("save checkpoint of %s: %w", g.store.view, classifyWrite(err))
 	}
-	g.caughtUp(cp.Offset)
+	g.Reach(cp)
 	g.tombstones.reach(cp.Offset, time.Now(), g.store.client.cfg.Tombstones)
 	if err := g.forget(ctx); err != nil {
 		return fmt.Errorf("remove old deletions of %s: %w", g.store.view, classifyWrite(err))

@@ -101,9 +101,8 @@ func (q *request) bestMatches(ctx context.Context, c *Client, r *record, words *
 
 // readList runs a query of ids, scores and a number. It returns errMoved if the generation is no longer live.
 func (c *Client) readList(ctx context.Context, from querier, r *record, st *statement, sql string) (hits []query.Hit, n int64, err error) {
-	st.args = append(st.args, r.identity)
-	rows, _ := from.Query(ctx, fmt.Sprintf(`SELECT %s, l._id, l.score::float8, coalesce(l.n, 0) FROM (SELECT) AS one LEFT JOIN (%s) AS l ON true`,
-		c.stillLive(len(st.args)), sql), st.args...) // ForEachRow returns the error
+	sql = fmt.Sprintf(`SELECT %s, l._id, l.score::float8, coalesce(l.n, 0) FROM (SELECT) AS one LEFT JOIN (%s) AS l ON true`, c.stillLive(r, &st.args), sql)
+	rows, _ := from.Query(ctx, sql, st.args...) // ForEachRow returns the error
 	var live bool
 	var id *string
 	var score *float64

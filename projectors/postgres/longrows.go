@@ -38,7 +38,7 @@ func (s *Store) markLong(ctx context.Context, r *record) error {
 	if !r.marksLong() {
 		return nil
 	}
-	c, fence := s.client, generation{store: s, term: s.term.Load()}
+	c, fence := s.client, generation{store: s, session: &session{Term: s.term.Load()}}
 	sql := fmt.Sprintf(`UPDATE %s SET _long = %s WHERE _id = ANY (ARRAY(SELECT _id FROM %[1]s WHERE _id = ANY ($1) ORDER BY _id FOR UPDATE))`,
 		c.table(r.table), r.isLong()) + fence.whileTermHolds()
 	find := fmt.Sprintf(`SELECT ARRAY(SELECT _id FROM %s WHERE _deleted IS NULL AND _long IS DISTINCT FROM %s LIMIT %d)`, c.table(r.table), r.isLong(), markedMax)

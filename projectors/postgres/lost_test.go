@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"testing"
@@ -12,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/sinkcopy"
 	"github.com/lanternist/lanternist/test/sinktest"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
@@ -71,7 +73,7 @@ func TestLostWrites(t *testing.T) {
 	if err := read(); !errors.Is(err, query.ErrUnavailable) {
 		t.Errorf("read before the lost writes are repeated: %v", err)
 	}
-	if doc, err := s.Documents().Get(query.WithDemand(t.Context(), query.Demand{Lenient: true}), "1"); err != nil || doc.Version != 1 {
+	if doc, err := s.Documents().Get(query.Leniently(t.Context()), "1"); err != nil || doc.Version != 1 {
 		t.Errorf("lenient read: version %d, %v", doc.Version, err)
 	}
 	if err := errors.Join(write(3, second), read()); err != nil {
@@ -102,16 +104,34 @@ func TestNothingIsLost(t *testing.T) {
 	if err := writers.Wait(); err != nil {
 		t.Fatal(err)
 	}
-	removed := createdWith(t, s, 2, "0", `{"id":0}`)
+	createdWith(t, s, 2, "0", `{"id":0}`)
 	if err := s.Retire(t.Context(), 2); err != nil {
 		t.Fatal(err)
 	}
-	if err := c.inspect(t.Context(), connected(t, db)); err != nil {
-		t.Fatal(err)
+	if _, _, err := g.Checkpoint(t.Context()); err != nil {
+		t.Errorf("checkpoint: %v", err)
 	}
-	if removed.(*generation).lost.Load() || g.(*generation).lost.Load() {
-		t.Error("a new connection finds a loss")
+	if _, err := s.Documents().Get(t.Context(), "49"); err != nil {
+		t.Errorf("read: %v", err)
 	}
+}
+
+func TestRestores(t *testing.T) {
+	sinktest.RunRestores(t, func(t *testing.T, view *views.View) sinktest.Restorable {
+		db := devstack.Postgres(t)
+		s := storeIn(t, db, view)
+		return sinktest.Restorable{
+			Store: s, Save: func() func() { return sinkcopy.Postgres(t, db.URL(), s.client.cfg.Schema) },
+			Reads: map[string]func(context.Context) ([]byte, error){
+				"get": func(ctx context.Context) ([]byte, error) {
+					doc, err := s.Documents().Get(ctx, "1")
+					return doc.Body, err
+				},
+				"lookup": sinktest.FirstOfLookup(view, s.Documents().Lookup),
+				"search": sinktest.FirstOfSearch(s.Searcher().Search),
+			},
+		}
+	})
 }
 
 // Deletions are removed in pieces when they are old enough.

@@ -36,7 +36,7 @@ func (c *Client) admit(ctx context.Context, conn *pgx.Conn) (writable bool, err 
 			return false, fmt.Errorf("postgres.url: %s", refusal)
 		}
 	}
-	return refusal == "", c.inspect(ctx, conn)
+	return refusal == "", nil
 }
 
 // checkPinned returns an error if the last new session belonged to another database than the pinned one.

@@ -104,7 +104,9 @@ func (c *Client) isPrepared(ctx context.Context, r *record) (bool, error) {
 func (s *Store) Promote(ctx context.Context, number int) error {
 	err := s.prepareOnce(ctx, number)
 	if err == nil {
-		err = s.exclusively(ctx, promoteWait, []string{s.view}, func(tx *pgx.Conn) error { return s.promote(ctx, tx, number) })
+		err = s.sessions.Promote(number, func() error {
+			return s.exclusively(ctx, promoteWait, []string{s.view}, func(tx *pgx.Conn) error { return s.promote(ctx, tx, number) })
+		})
 	}
 	s.live.Store(nil)
 	if err != nil {

@@ -15,8 +15,9 @@ import (
 	"github.com/lanternist/lanternist/views/query"
 )
 
-// errMoved reports that another generation has become live since a read looked up which one is.
-var errMoved = errors.New("the live generation has changed")
+// errMoved reports that another generation has become live since a read looked up which one is, or that the server
+// has gone back.
+var errMoved = errors.New("the live generation has changed, or has lost documents")
 
 // movesMax is how often a read looks up the live generation again.
 const movesMax = 8
@@ -39,10 +40,13 @@ func (s *Store) liveRecord(ctx context.Context) (*record, error) {
 	return nil, fmt.Errorf("%w: no generation is live", query.ErrUnavailable)
 }
 
-// stillLive returns a condition that holds while a generation is the live one. Each read has it, so that none is
-// answered by a generation that is no longer live. Its parameter is the identity.
-func (c *Client) stillLive(parameter int) string {
-	return fmt.Sprintf("EXISTS (SELECT FROM %s WHERE identity = $%d AND live)", c.table(generationsTable), parameter)
+// stillLive returns a condition that holds while a generation is the live one, and has the marks of its session. Each read
+// has it, so that none is answered by another generation, or by an older state of this one. It appends to args.
+func (c *Client) stillLive(r *record, args *[]any) string {
+	*args = append(*args, r.identity)
+	identity := len(*args)
+	return fmt.Sprintf("(EXISTS (SELECT FROM %s WHERE identity = $%d AND live)%s)", c.table(generationsTable), identity,
+		c.hasMarks(r.sessions.Of(r.Number, r.identity), identity, args))
 }
 
 // read runs a read on the live generation, and repeats it if another one has become live meanwhile.
@@ -56,20 +60,12 @@ func (s *Store) readLive(ctx context.Context, what string, ask func(ctx context.
 	defer cancel()
 	for range movesMax {
 		r, err := s.liveRecord(ctx)
-		var g *generation
 		if err == nil {
-			g = s.client.writing(r.identity)
-			err = s.trusted(ctx, r, g)
-		}
-		if err == nil {
-			err = ask(ctx, r)
+			err = s.readChecked(ctx, r, ask)
 		}
 		if errors.Is(err, errMoved) || isMissing(err) {
 			s.live.CompareAndSwap(r, nil)
 			continue
-		}
-		if err == nil || errors.Is(err, query.ErrNotFound) {
-			err = cmp.Or(s.trusted(ctx, r, g), err) // a loss that a new connection has found meanwhile
 		}
 		if err != nil {
 			return fmt.Errorf("%s of %s: %w", what, s.view, classify(err))
@@ -82,27 +78,26 @@ func (s *Store) readLive(ctx context.Context, what string, ask func(ctx context.
 // Guard makes each read of the view call admit with the live generation, and return its error instead of documents.
 func (s *Store) Guard(admit func(live sink.Info) error) { s.admit.Store(&admit) }
 
-// trusted returns the error of the guard, or query.ErrUnavailable while documents that the server has lost are missing.
-// g is nil unless this process writes the generation.
-func (s *Store) trusted(ctx context.Context, r *record, g *generation) error {
-	demand := query.DemandOf(ctx)
-	if err := demand.Admit(r.Number); err != nil {
-		s.live.CompareAndSwap(r, nil)
-		return err
-	}
+// readChecked runs a read, unless the guard refuses its generation. It returns query.ErrUnavailable in place of a result
+// that may lack documents which the server has lost.
+func (s *Store) readChecked(ctx context.Context, r *record, ask func(ctx context.Context, r *record) error) error {
 	if admit := s.admit.Load(); admit != nil {
 		if err := (*admit)(r.Info); err != nil {
 			s.live.CompareAndSwap(r, nil) // no statement would notice that another one has become live
 			return err
 		}
 	}
-	if g == nil {
-		return nil
+	session, refusal := s.sessions.Reading(ctx, r.Number, r.identity)
+	err := ask(ctx, r)
+	switch {
+	case session != nil && session.Term != 0 && code(err) == codeUndefinedColumn:
+		return errMoved // see lacksMarks
+	case err != nil && !errors.Is(err, query.ErrNotFound):
+		return err
+	case session != nil && session.Err() != nil:
+		return fmt.Errorf("%w: %w", query.ErrUnavailable, session.Err())
 	}
-	if err := g.trusted(demand.Lenient); err != nil {
-		return fmt.Errorf("%w: %w", query.ErrUnavailable, err)
-	}
-	return nil
+	return cmp.Or(refusal, err)
 }
 
 // stored is a document as the table has it.
@@ -137,7 +132,9 @@ func (s *Store) getAll(ctx context.Context, r *record, ids []string) ([]*stored,
 		from, wanted = `unnest((SELECT $1::text[])) WITH ORDINALITY AS wanted (id, n)
 			LEFT JOIN LATERAL (SELECT * FROM `+table+` WHERE _id = wanted.id LIMIT 1) AS t ON true`, ids
 	}
-	rows, _ := s.client.pool.Query(ctx, `SELECT `+s.client.stillLive(2)+`, wanted.n, t._version, t._doc, `+ignored+` FROM `+from, wanted, r.identity) // ForEachRow returns the error
+	args := []any{wanted}
+	sql := `SELECT ` + s.client.stillLive(r, &args) + `, wanted.n, t._version, t._doc, ` + ignored + ` FROM ` + from
+	rows, _ := s.client.pool.Query(ctx, sql, args...) // ForEachRow returns the error
 	found := make([]*stored, len(ids))
 	var live bool
 	var n int64
@@ -191,9 +188,11 @@ func (d Documents) Lookup(ctx context.Context, lookup, value, after string, limi
 		if after == "" {
 			follows = ">=" // an id can be empty
 		}
-		rows, err := s.client.pool.Query(ctx, fmt.Sprintf(`SELECT %s, t._id, t._version, t._doc FROM (SELECT) AS one LEFT JOIN
-			(SELECT * FROM %s WHERE %s = $2 AND _id %s $3 ORDER BY _id LIMIT $4) AS t ON true ORDER BY t._id`,
-			s.client.stillLive(1), s.client.table(r.table), lookupColumn(index), follows), r.identity, lookupKey(value), storable(after), limit+1)
+		args := []any{lookupKey(value), storable(after), limit + 1}
+		sql := fmt.Sprintf(`SELECT %s, t._id, t._version, t._doc FROM (SELECT) AS one LEFT JOIN
+			(SELECT * FROM %s WHERE %s = $1 AND _id %s $2 ORDER BY _id LIMIT $3) AS t ON true ORDER BY t._id`,
+			s.client.stillLive(r, &args), s.client.table(r.table), lookupColumn(index), follows)
+		rows, err := s.client.pool.Query(ctx, sql, args...)
 		if err != nil {
 			return err
 		}

@@ -95,7 +95,9 @@ func (d Searcher) search(ctx context.Context, asked query.Query) (result *query.
 // have promoted one that accepts the query.
 func (s *Store) unlessMoved(ctx context.Context, r *record, refusal error) error {
 	var live bool
-	if err := s.client.pool.QueryRow(ctx, `SELECT `+s.client.stillLive(1), r.identity).Scan(&live); err == nil && !live {
+	var args []any
+	sql := `SELECT ` + s.client.stillLive(r, &args)
+	if err := s.client.pool.QueryRow(ctx, sql, args...).Scan(&live); err == nil && !live {
 		return errMoved
 	}
 	return refusal

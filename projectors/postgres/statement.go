@@ -61,10 +61,9 @@ func (q *request) sql(c *Client, r *record) (string, []any, error) {
 	if err != nil {
 		return "", nil, err
 	}
-	st.args = append(st.args, r.identity)
 	parts := []string{
 		fmt.Sprintf("SELECT %d AS part, (%s)::int::bigint AS n, NULL::json AS value, NULL::text AS id, NULL::text[] AS ignored, "+
-			"NULL::text[] AS after", partLive, c.stillLive(len(st.args))),
+			"NULL::text[] AS after", partLive, c.stillLive(r, &st.args)),
 		fmt.Sprintf(`SELECT * FROM (SELECT %d, d._version, d._doc, d._id, d._ignored, p.after FROM (%s) AS p JOIN %s AS d ON d._id = p._id ORDER BY p.n) AS page`,
 			partPage, q.page(&st, paged), c.table(r.table)),
 	}

@@ -36,6 +36,8 @@ type Store struct {
 
 // shared is what the stores of one view have in common, whatever the definition of each.
 type shared struct {
+	sessions sink.Sessions[counts]
+
 	live atomic.Pointer[record] // the live generation as it was read last; nil when it is not known
 	// admit is the function of Guard; may be nil.
 	admit atomic.Pointer[func(sink.Info) error]
@@ -71,8 +73,8 @@ func (s *Store) Redefined(view View) *Store {
 // Pushbacks implements sink.Store.
 func (s *Store) Pushbacks() uint64 { return s.client.pushbacks.Load() }
 
-// Remembers implements sink.Store.
-func (s *Store) Remembers() time.Duration { return s.client.cfg.Tombstones }
+// Leave implements sink.Store.
+func (s *Store) Leave() { s.sessions.Leave() }
 
 // record is a row of _generations.
 type record struct {
@@ -81,6 +83,7 @@ type record struct {
 	identity string // random, to distinguish generations of the same number
 	table    string
 	readAt   time.Time
+	sessions *sink.Sessions[counts]   // of the view; nil before it is stored
 	stem     func(word string) string // by layout.Language; nil when words are not stemmed
 }
 
@@ -118,7 +121,7 @@ func (s *Store) records(ctx context.Context, from querier) ([]*record, error) {
 		return nil, err
 	}
 	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (*record, error) {
-		var r record
+		r := record{sessions: &s.sessions}
 		var info, layout []byte
 		var number int
 		var live bool
@@ -190,7 +193,8 @@ func (s *Store) Create(ctx context.Context, info sink.Info) (sink.Generation, er
 	if err != nil {
 		return nil, fmt.Errorf("create generation %d of %s: %w", info.Number, s.view, err)
 	}
-	g := s.client.opened(s, r)
+	g := s.client.opened(s, r, s.term.Load(), make([]int64, cap(s.client.writers)))
+	g.Sending(0)
 	g.filling.Store(true)
 	return g, nil
 }
@@ -242,11 +246,13 @@ func (s *Store) Open(ctx context.Context, number int) (sink.Generation, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open generation %d of %s: %w", number, s.view, classify(err))
 	}
-	g := s.client.opened(s, r)
-	g.written.set(r)
-	if err := g.begin(ctx); err != nil {
+	term := s.term.Load()
+	writes, err := s.readCounts(ctx, r, term)
+	if err != nil {
 		return nil, fmt.Errorf("open generation %d of %s: %w", number, s.view, classify(err))
 	}
+	g := s.client.opened(s, r, term, writes)
+	g.written.set(r)
 	return g, nil
 }
 

@@ -58,7 +58,7 @@ func (g *generation) writeStatements(r *record, deleted string) (insert, upsert 
 	// In FROM, unnest would copy each array into a temporary store first.
 	begin := fmt.Sprintf(`WITH counted AS (UPDATE %s SET writes = writes + 1 WHERE identity = $1 AND slot = $2 AND writes >= $3%s RETURNING writes),
 written AS (INSERT INTO %s AS t (_version, _deleted, %s) SELECT $4::bigint, CASE WHEN d.v1 IS NULL THEN %s END, %s FROM (SELECT %s) AS d WHERE EXISTS (SELECT FROM counted)`,
-		g.store.client.table(writersTable), g.slotHasTerm(), g.table, strings.Join(names, ", "), deleted, strings.Join(values, ", "), strings.Join(arrays, ", "))
+		g.store.client.table(writersTable), slotHasTerm(g.Term), g.table, strings.Join(names, ", "), deleted, strings.Join(values, ", "), strings.Join(arrays, ", "))
 	end := g.writeVectors(len(names)+5) + ` SELECT writes FROM counted`
 	return begin + end, begin + `
 ON CONFLICT (_id) DO UPDATE SET _version = excluded._version, _deleted = excluded._deleted, ` + strings.Join(updates, ", ") + ` WHERE t._version <= excluded._version` + end
@@ -81,7 +81,7 @@ func (g *generation) Withdraw(ctx context.Context, version event.Offset, deletio
 }
 
 func (g *generation) writeBatch(ctx context.Context, b *batch) ([]sink.Failure, error) {
-	broadcast.Raise(&g.highest, uint64(b.version))
+	g.Sending(b.version)
 	order, err := g.order(b.docs)
 	if err != nil || len(order) == 0 {
 		return nil, err
@@ -165,7 +165,7 @@ func (g *generation) write(ctx context.Context, b *batch, order []int) error {
 
 // send writes documents with one statement.
 func (g *generation) send(ctx context.Context, b *batch, order []int, stored extent) error {
-	if g.lost.Load() {
+	if g.Err() != nil {
 		return g.lose()
 	}
 	ctx, cancel := g.store.client.bounded(ctx)
@@ -182,7 +182,7 @@ func (g *generation) send(ctx context.Context, b *batch, order []int, stored ext
 	if err != nil {
 		return err
 	}
-	arguments := append([]any{g.identity, b.slot, g.writes[b.slot].Load(), int64(b.version)}, arrays...)
+	arguments := append([]any{g.identity, b.slot, g.Writes[b.slot].Load(), int64(b.version)}, arrays...)
 	var writes int64
 	if b.withdraws {
 		_, upsert := g.writeStatements(encoder.record, withdrawn)
@@ -191,7 +191,7 @@ func (g *generation) send(ctx context.Context, b *batch, order []int, stored ext
 		writes, err = g.execute(ctx, encoder, arguments)
 	}
 	switch {
-	case errors.Is(err, pgx.ErrNoRows), isMissing(err), g.term != 0 && code(err) == codeUndefinedColumn && g.lacksTerms(ctx):
+	case errors.Is(err, pgx.ErrNoRows), isMissing(err), g.Term != 0 && code(err) == codeUndefinedColumn && g.lacksTerms(ctx):
 		return g.refusal(ctx)
 	case code(err) == codeUndefinedColumn && encoder.long && !g.marksLong(): // a failover has undone addLongColumn
 		return g.refusal(ctx)
@@ -201,7 +201,7 @@ func (g *generation) send(ctx context.Context, b *batch, order []int, stored ext
 		}
 		return err
 	}
-	broadcast.Raise(&g.writes[b.slot], writes)
+	broadcast.Raise(&g.Writes[b.slot], writes)
 	return nil
 }
 

@@ -2,7 +2,6 @@ package search
 
 import (
 	"bytes"
-	"slices"
 	"strconv"
 
 	"github.com/lanternist/lanternist/event"
@@ -57,14 +56,4 @@ func appendID(dst []byte, id string) []byte {
 		}
 	}
 	return append(append(append(dst, '"'), id...), '"')
-}
-
-// guardAction ends a request that has only deletions. require_alias does not apply to a deletion, and one with a version
-// creates a missing index. So after a fence, or the loss of the index, the request would succeed in a new index with the
-// name of its alias. This action requires the alias, and always has a conflict, because no document has its id.
-const guardAction = `{"index":{"_id":"\u0000guard","if_seq_no":0,"if_primary_term":1}}` + "\n{}\n"
-
-// needsGuard reports whether the request of a chunk must end with guardAction.
-func (w *write) needsGuard(c *chunk) bool {
-	return !w.creates && !slices.ContainsFunc(c.index, func(i int) bool { return w.docs[i].Body != nil })
 }

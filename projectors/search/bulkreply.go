@@ -10,7 +10,7 @@ import (
 )
 
 // bulkFilter selects the parts of a bulk answer that are read here.
-const bulkFilter = "errors,items.*.status,items.*.error.type,items.*.error.reason,items.*.error.caused_by"
+const bulkFilter = "errors,items.*.status,items.*.error.type,items.*.error.reason,items.*.error.caused_by,items.update.get._source"
 
 // bulkItem is the outcome of one action.
 type bulkItem struct {
@@ -33,8 +33,8 @@ func allTaken(reply []byte) bool {
 }
 
 // readReply sorts the items of an answer. An error concerns the whole request.
-// guarded means that the request ends with guardAction.
-func readReply(reply []byte, index []int, guarded bool) (outcome, error) {
+// marked means that the request ends with markAction, whose answer is left out.
+func readReply(reply []byte, index []int, marked bool) (outcome, error) {
 	var out outcome
 	if allTaken(reply) {
 		return out, nil
@@ -45,10 +45,7 @@ func readReply(reply []byte, index []int, guarded bool) (outcome, error) {
 	if err := json.Unmarshal(reply, &answer); err != nil {
 		return out, fmt.Errorf("decode bulk answer: %w", err)
 	}
-	if last := len(answer.Items) - 1; guarded && last >= 0 {
-		if item := answer.Items[last]["index"]; item.Status == http.StatusNotFound && item.Error != nil {
-			return out, classify(&statusError{status: item.Status, kind: item.Error.Type, reason: item.Error.text()})
-		}
+	if last := len(answer.Items) - 1; marked && last >= 0 {
 		answer.Items = answer.Items[:last]
 	}
 	if len(answer.Items) != len(index) {
@@ -75,14 +72,19 @@ func (o *outcome) sort(doc int, item bulkItem) error {
 		return nil
 	}
 	err := &statusError{status: item.Status, kind: item.Error.Type, reason: item.Error.text()}
-	if item.Status == http.StatusTooManyRequests || item.Status >= 500 {
+	if lacksRoom(item.Status) {
 		o.again, o.refused = append(o.again, doc), err
 		return nil
 	}
-	if item.Status == http.StatusBadRequest && err.kind != "index_closed_exception" {
+	if item.Status == http.StatusBadRequest && !err.passes() {
 		err := sink.Permanentf("elasticsearch refused the document: %w", err)
 		o.failures = append(o.failures, sink.Failure{Index: doc, Err: err})
 		return nil
 	}
 	return classify(err)
+}
+
+// lacksRoom reports whether the status of an item means that the cluster may take it later.
+func lacksRoom(status int) bool {
+	return status == http.StatusTooManyRequests || status >= http.StatusInternalServerError
 }

@@ -41,18 +41,19 @@ func (s *Store) Create(ctx context.Context, info sink.Info) (sink.Generation, er
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	err := s.checkTerm(ctx, g.term)
+	err := s.checkTerm(ctx, s.term.Load())
 	if err == nil {
 		err = s.create(ctx, g, info)
-	}
-	if err == nil && g.term != 0 {
-		err = s.change(ctx, addAlias(g.names.index, g.names.writer, true))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("create %s: %w", g.names.index, classify(err))
 	}
 	s.ranks.Store(g.names.index, s.keys.extend(nil))
-	return g, nil
+	opened, err := s.Open(ctx, info.Number)
+	if err == nil {
+		opened.(*Generation).Sending(0)
+	}
+	return opened, err
 }
 
 func (s *Store) create(ctx context.Context, g *Generation, info sink.Info) error {
@@ -62,7 +63,7 @@ func (s *Store) create(ctx context.Context, g *Generation, info sink.Info) error
 		about.Origin = origin
 	}
 	body := s.indexFor(origin).filling(g.names.writer, about)
-	if g.term != 0 {
+	if s.term.Load() != 0 {
 		delete(body, "aliases")
 	}
 	send := func(index object) error { return s.client.createIndex(ctx, g.names.index, index) }

@@ -15,6 +15,7 @@ var _ sink.Overwriter = (*Generation)(nil)
 // gives it the next version. It does not report the version of a deleted document, so versions are tried in steps that
 // double.
 func (g *Generation) Overwrite(ctx context.Context, version, last event.Offset, docs []views.Document) ([]sink.Failure, error) {
+	g.Sending(version)
 	defer g.store.visible.wrote(version)
 	var failures []sink.Failure
 	index := make([]int, len(docs)) // positions in docs of the documents left

@@ -38,6 +38,13 @@ func (e *statusError) Is(target error) bool {
 	return target == sink.ErrUnanswered && (unreachable || e.status == http.StatusUnauthorized)
 }
 
+// passes reports whether the cause may end by itself, whatever the status is. A person or a full disk sets a block, and a
+// restore closes an index. A proxy may answer anything while it has no server; only its refusal of a login lasts.
+func (e *statusError) passes() bool {
+	denied := e.status == http.StatusUnauthorized || e.status == http.StatusForbidden
+	return e.kind == "cluster_block_exception" || e.kind == "index_closed_exception" || e.kind == kindProxy && !denied
+}
+
 // kindProxy is the kind of an answer that is not from Elasticsearch.
 const kindProxy = "proxy"
 
@@ -129,7 +136,6 @@ const (
 	hintCredentials = "check username and password, or the API key, of the elasticsearch section"
 	hintGateway     = "for Amazon OpenSearch Service, set elasticsearch.aws_region and allow es:ESHttp* in the domain's access policy"
 	hintAWS         = "give the process credentials of AWS: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or a role"
-	hintIndexClosed = "the index was closed by someone else: open it (POST /<index>/_open) and then: lanternist rebuild VIEW"
 	hintRequest     = "correct the view's search section, or the elasticsearch section"
 	hintURL         = "check the url of the elasticsearch section: it must be the HTTP address of Elasticsearch 7.14 or later, or of OpenSearch 2 or later"
 	hintRunning     = "check that Elasticsearch runs and that its host and port are those of the url"
@@ -138,19 +144,8 @@ const (
 
 // classify adds class and hint to the error of a request. An error that can end by itself is transient.
 func classify(err error) error {
-	if err == nil {
-		return nil
-	}
-	if errors.Is(err, errNotElasticsearch) {
-		return sink.Fatalf(hintURL, "%w", err)
-	}
-	var status *statusError
-	if !errors.As(err, &status) {
-		return err
-	}
-	switch {
-	case status.kind == "cluster_block_exception": // temporary: set by a person, or while disks are full
-		return err
+	switch status, ok := errors.AsType[*statusError](err); {
+	case !ok || status.passes():
 	case status.status == http.StatusUnauthorized:
 		return sink.Fatalf(hintCredentials, "%w", err)
 	case status.status == http.StatusForbidden && status.kind == kindProxy:
@@ -159,8 +154,6 @@ func classify(err error) error {
 		return sink.Fatalf(hintRights, "%w", err)
 	case status.kind == "index_not_found_exception", status.kind == "alias_not_found_exception":
 		return fmt.Errorf("%w: %w", sink.ErrLost, err) // deleted by someone else: it is rebuilt
-	case status.kind == "index_closed_exception":
-		return sink.Fatalf(hintIndexClosed, "%w", err)
 	case (status.status == http.StatusNotFound || status.status == http.StatusMethodNotAllowed) && !status.fromElasticsearch():
 		return sink.Fatalf(hintURL, "%w", err)
 	case status.status == http.StatusBadRequest:

@@ -35,6 +35,9 @@ func (s *Store) UseTerm(term uint64) {
 	s.term.Store(term)
 }
 
+// Leave implements sink.Store.
+func (s *Store) Leave() { s.sessions.Leave() }
+
 // Fence implements sink.Store. The calls of several views share their requests.
 //
 // It succeeds only after it has listed the aliases and found its own term alone. Of two processes that add their terms at
@@ -185,12 +188,13 @@ func (s *Store) holds(listed map[string]indexState, term uint64) error {
 }
 
 // explain classifies the error of a request for the writers' alias. That alias is missing after a loss, but also after
-// the Fence of a higher term.
+// the Fence of a higher term. g may be nil.
 func (g *Generation) explain(ctx context.Context, err error) error {
-	if !errors.Is(err, sink.ErrLost) {
+	if g == nil || !errors.Is(err, sink.ErrLost) {
 		return err
 	}
-	if refusal := g.store.checkTerm(ctx, g.term); refusal != nil {
+	_ = g.Lose() // err reports it
+	if refusal := g.store.checkTerm(ctx, g.Term); refusal != nil {
 		return refusal
 	}
 	return err
@@ -226,7 +230,7 @@ func (c *Client) createTermsOnce(ctx context.Context, indices []string) ([]struc
 	return make([]struct{}, len(indices)), err
 }
 
-// TermsIndex returns the name of the index in which a cluster of Lanternist stores the terms of its views. It reports
+// TermsIndex returns the name of the index in which the terms of views are stored. It reports
 // false if that does not exist.
 func (c *Client) TermsIndex(ctx context.Context) (name string, exists bool, err error) {
 	name = c.cfg.Prefix + termsSuffix

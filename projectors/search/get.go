@@ -2,10 +2,13 @@ package search
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
+	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views/query"
 )
 
@@ -26,10 +29,8 @@ func (s *Store) Get(ctx context.Context, id string) (query.Hit, bool, error) {
 	}
 	var doc stored
 	err := s.client.cfg.Circuit.Read(ctx, func() (err error) {
-		if s.unshared.Add(-1) >= 0 {
-			doc, err = s.client.get(ctx, s.names.alias, id)
-		} else {
-			doc, err = s.gets.Read(ctx, s.names.alias, id, s.client.getAll)
+		for err = errMoved; errors.Is(err, errMoved); {
+			doc, err = s.getChecked(ctx, id)
 		}
 		return err
 	})
@@ -45,13 +46,32 @@ func (s *Store) Get(ctx context.Context, id string) (query.Hit, bool, error) {
 	return query.Hit{ID: doc.ID, Version: doc.Version, Source: s.companions.asComposed(doc.Source), Definition: s.definition(doc.Index)}, true, nil
 }
 
-// get reads one document by id, refreshed or not.
-func (c *Client) get(ctx context.Context, alias, id string) (stored, error) {
-	docs, err := c.getAll(ctx, alias, []string{id})
-	if err != nil {
-		return stored{}, err
+// getChecked reads a document of the live generation, and applies a lossCheck.
+func (s *Store) getChecked(ctx context.Context, id string) (stored, error) {
+	check, shared := s.lossCheck(ctx), &s.gets
+	if s.unshared.Add(-1) >= 0 {
+		shared = &sink.SharedReads[bool, string, stored]{}
 	}
-	return docs[0], nil
+	doc, err := shared.Read(ctx, check != nil, id, s.getLive)
+	if err == nil && check != nil {
+		err = check.check(doc.checkpoint)
+	}
+	return doc, err
+}
+
+// getLive reads documents through the readers' alias. With checked, it also reads the checkpoint document.
+func (s *Store) getLive(ctx context.Context, checked bool, ids []string) ([]stored, error) {
+	if !checked {
+		return s.client.getAll(ctx, s.names.alias, ids)
+	}
+	docs, err := s.client.getAll(ctx, s.names.alias, append(slices.Clip(ids), checkpointID))
+	if err != nil {
+		return nil, err
+	}
+	for i := range ids {
+		docs[i].checkpoint = &docs[len(ids)]
+	}
+	return docs[:len(ids)], nil
 }
 
 // getAll is like mget, but returns an error if one of the documents cannot be read.

@@ -21,11 +21,13 @@ type sharedState struct {
 	visible   *visibility
 	promoting sync.Mutex
 	term      atomic.Uint64 // see UseTerm
+	sessions  sink.Sessions[*marks]
+	lastRead  atomic.Int64 // the generation that a lossCheck has last found live
 	repeats   repeats
-	gets      sink.SharedReads[string, string, stored]
-	unshared  atomic.Int64 // how many further calls of Get send a separate request, if positive
-	ranks     sync.Map     // of type ranks, by index
-	whole     sync.Map     // by field, visibility.changes when no document had an unindexed value in it
+	gets      sink.SharedReads[bool, string, stored] // see Store.getLive
+	unshared  atomic.Int64                           // how many further calls of Get send a separate request, if positive
+	ranks     sync.Map                               // of type ranks, by index
+	whole     sync.Map                               // by field, visibility.changes when no document had an unindexed value in it
 	// Warnings about the aliases of users, from the last promotion and the last listing. Both may be nil.
 	refusedAliases, leftAliases atomic.Pointer[[]string]
 

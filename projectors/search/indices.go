@@ -52,7 +52,7 @@ func (c *Client) PutTemplate(ctx context.Context, name string, body map[string]a
 // Put writes documents to an index. If the index does not exist, Elasticsearch creates it from its template. Version,
 // failures and error have the same meaning as for Write of sink.Generation.
 func (c *Client) Put(ctx context.Context, index string, version event.Offset, docs []views.Document) ([]sink.Failure, error) {
-	w := &write{client: c, target: index, creates: true, docs: docs, tail: appendTail(nil, version)}
+	w := &write{client: c, target: index, docs: docs, tail: appendTail(nil, version)}
 	if err := w.run(ctx); err != nil {
 		return nil, fmt.Errorf("write %d documents to %s: %w", len(docs), index, err)
 	}

@@ -32,6 +32,24 @@ type indexState struct {
 			Lanternist *meta `json:"lanternist"`
 		} `json:"_meta"`
 	} `json:"mappings"`
+	Settings struct {
+		Index struct {
+			UUID    string `json:"uuid"`
+			Shards  string `json:"number_of_shards"`
+			History struct {
+				UUID string `json:"uuid"`
+			} `json:"history"`
+		} `json:"index"`
+	} `json:"settings"`
+}
+
+// home returns a text that changes when the index is restored or copied. It is "" for an index with one shard, whose
+// copies always have the checkpoint of their documents.
+func (s indexState) home() string {
+	if index := s.Settings.Index; index.Shards != "1" {
+		return index.UUID + index.History.UUID
+	}
+	return ""
 }
 
 // states reads the view's indices by name.
@@ -84,7 +102,8 @@ func (c *Client) listIndices(ctx context.Context, views []viewNames) ([]map[stri
 		var some map[string]indexState
 		err := c.do(ctx, esapi.IndicesGetRequest{
 			Index: []string{path}, IgnoreUnavailable: new(true),
-			ExpandWildcards: "open,closed,hidden", FilterPath: []string{"*.aliases", "*.mappings._meta.lanternist"},
+			ExpandWildcards: "open,closed,hidden",
+			FilterPath:      []string{"*.aliases", "*.mappings._meta.lanternist", "*.settings.index.uuid", "*.settings.index.number_of_shards", "*.settings.index.history"},
 		}, &some)
 		if err != nil {
 			return nil, err

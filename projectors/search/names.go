@@ -31,7 +31,7 @@ func newViewNames(prefix, view string) viewNames {
 // term returns the alias of a term of the view.
 func (n viewNames) term(term uint64) string { return n.termPrefix + strconv.FormatUint(term, 10) }
 
-// writerAlias returns the writers' alias of an index. Term 0 is that of a process without a cluster.
+// writerAlias returns the writers' alias of an index. Term 0 is that of a store without a term.
 func writerAlias(index string, term uint64) string {
 	if term == 0 {
 		return index + "-w"

@@ -56,7 +56,7 @@ func pingHint(err error) string {
 		return hintTLS
 	case errors.As(err, &dns), errors.As(err, &dial), errors.Is(err, context.DeadlineExceeded):
 		return hintRunning
-	case errors.As(err, new(*unreachableError)):
+	case errors.As(err, new(*unreachableError)), errors.Is(err, errNotElasticsearch):
 		return hintURL
 	}
 	if s := statusOf(err); s >= 500 || s == http.StatusTooManyRequests {

@@ -28,7 +28,7 @@ func (g *Generation) Documents(ctx context.Context, ids []string) ([]sink.Held, 
 	}
 	for i, d := range docs {
 		if d.Error != nil {
-			if refusal := g.store.checkTerm(ctx, g.term); refusal != nil {
+			if refusal := g.store.checkTerm(ctx, g.Term); refusal != nil {
 				return nil, fmt.Errorf("read document %s of %s: %w", d.ID, g.names.index, refusal)
 			}
 			return nil, fmt.Errorf("read document %s of %s: %s", d.ID, g.names.index, d.Error.text())

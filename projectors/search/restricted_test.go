@@ -66,7 +66,7 @@ func TestIngestPipelineShowsNoHiddenMember(t *testing.T) {
 	g := live(t, s, 1).(*Generation)
 	const want = `{"note":"lantern"}`
 	put(t, g, 1, doc("1", want))
-	if stored, err := c.get(t.Context(), s.names.alias, "1"); err != nil || bytes.IndexByte(stored.Source, companionEnd) >= 0 {
+	if stored, err := s.getChecked(t.Context(), "1"); err != nil || bytes.IndexByte(stored.Source, companionEnd) >= 0 {
 		t.Fatalf("the pipeline has not encoded %q again: %v", stored.Source, err)
 	}
 	hit, _, err := s.Get(t.Context(), "1")

@@ -38,39 +38,26 @@ func (g granted) missing() []string {
 // indices of stores. audit is the pattern of the audit index's names, or "" if there is none. A cluster without
 // security grants everything. mayCheck reports whether the user has the right that Store.Check needs.
 func (c *Client) CheckRights(ctx context.Context, stores []*Store, audit string) (mayCheck bool, err error) {
-	return c.checkRights(ctx, stores, audit, nil)
-}
-
-// CheckNodeRights is CheckRights for a node of a cluster, which also writes the index of terms and its aliases.
-func (c *Client) CheckNodeRights(ctx context.Context, stores []*Store, audit string) (mayCheck bool, err error) {
-	var terms []string
-	for _, s := range stores {
-		terms = append(terms, s.names.terms, s.names.termPrefix+"*")
-	}
-	slices.Sort(terms)
-	return c.checkRights(ctx, stores, audit, slices.Compact(terms))
-}
-
-// checkRights also asks for the right to manage some further names.
-func (c *Client) checkRights(ctx context.Context, stores []*Store, audit string, managed []string) (mayCheck bool, err error) {
 	switch p, err := c.recognize(ctx); {
 	case err != nil:
 		return false, fmt.Errorf("ask for the user's rights: %w", classify(err))
 	case p.openSearch: // it has no such request, and Amazon's service answers unknown ones with 401
 		return true, nil
 	}
-	var indices []string
+	var indices, managed []string
 	if audit != "" {
 		indices = append(indices, audit)
 	}
 	for _, s := range stores {
 		indices = append(indices, s.names.alias, s.names.pattern)
+		managed = append(managed, s.names.terms, s.names.termPrefix+"*")
 	}
+	slices.Sort(managed)
 	body := map[string]any{"cluster": []string{"monitor", rightTemplates}}
 	if len(indices) > 0 {
 		asked := []any{map[string]any{"names": indices, "privileges": []string{"read", "write", "manage"}}}
 		if len(managed) > 0 {
-			asked = append(asked, map[string]any{"names": managed, "privileges": []string{"manage"}})
+			asked = append(asked, map[string]any{"names": slices.Compact(managed), "privileges": []string{"manage"}})
 		}
 		body["index"] = asked
 	}

@@ -78,7 +78,7 @@ func TestRightsOfANode(t *testing.T) {
 		t.Error(err)
 	}
 	const want = "the user lacks rights: manage on p-cluster.terms; manage on p-cluster.terms.orders.*"
-	if _, err := c.CheckNodeRights(t.Context(), stores, ""); err == nil || err.Error() != want {
+	if _, err := c.CheckRights(t.Context(), stores, ""); err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
 	}
 }

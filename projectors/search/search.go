@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -64,15 +65,23 @@ func (s *Store) find(ctx context.Context, q query.Query) (*query.Result, error) 
 		if err := s.Refresh(ctx, q.After); err != nil {
 			return nil, err
 		}
+		check := s.lossCheck(ctx)
 		result, err := reader.answer(ctx, p)
-		if moves == s.visible.moves() || (q.After == 0 && reader.alone()) {
-			return result, err
+		if err == nil && check != nil {
+			err = check.afterSearch(ctx)
 		}
-		// There was a promotion in between. The index that was searched may not be the one that was refreshed, or the
-		// one that the query was translated for. So neither its result nor its error is valid.
+		// After a promotion in between, the index that was searched may not be the one that was refreshed or checked, or
+		// the one that the query was translated for. So neither its result nor its error is valid.
+		moved := errors.Is(err, errMoved) || moves != s.visible.moves() && (q.After != 0 || check != nil || !reader.alone())
+		if !moved && err == nil {
+			return result, nil
+		}
 		var undone error
 		if result != nil && result.Cursor != "" && q.Restriction == nil {
 			undone = s.giveUpCursor(ctx, result.Cursor)
+		}
+		if !moved {
+			return nil, cmp.Or(undone, err)
 		}
 		if ctx.Err() != nil || undone != nil || errors.Is(err, sink.ErrUnanswered) {
 			return nil, errors.Join(err, undone, ctx.Err())
@@ -254,7 +263,7 @@ func (s *Store) send(ctx context.Context, body object, indices ...string) (*sear
 // readError classifies the error of a read, which may be a mistake of the reader.
 func readError(err error) error {
 	switch status, ok := errors.AsType[*statusError](err); {
-	case !ok:
+	case !ok || status.passes():
 	case status.kind == "search_context_missing_exception":
 		return fmt.Errorf("%w: %w", query.ErrCursorExpired, err)
 	case status.kind == "index_not_found_exception":

@@ -131,8 +131,8 @@ func (s *Store) Open(ctx context.Context, number int) (sink.Generation, error) {
 	if err != nil {
 		return nil, err
 	}
-	g := s.generation(number)
-	if _, ok := state.Aliases[g.names.writer]; !ok { // a cluster has replaced it, or a snapshot came without
+	g, term := s.generation(number), s.term.Load()
+	if _, ok := state.Aliases[g.names.writer]; !ok { // the index is new, or a snapshot came without it
 		if err := s.change(ctx, addAlias(g.names.index, g.names.writer, true)); err != nil {
 			return nil, fmt.Errorf("open %s: %w", g.names.index, classify(err))
 		}
@@ -140,6 +140,13 @@ func (s *Store) Open(ctx context.Context, number int) (sink.Generation, error) {
 	if err := s.loadRanks(ctx, g, *state.Mappings.Meta.Lanternist); err != nil {
 		return nil, fmt.Errorf("open %s: %w", g.names.index, err)
 	}
+	r, err := s.client.readRecord(ctx, g.names.index)
+	if err != nil {
+		return nil, err
+	}
+	_, live := state.Aliases[s.names.alias]
+	intact := func(last *marks) bool { return last.foundIn(r, last.expected()) }
+	g.home, g.session = state.home(), s.sessions.Open(sink.Info{Number: number, Live: live}, "", term, newMarks(term, r), intact)
 	return g, nil
 }
 
@@ -159,9 +166,10 @@ func (s *Store) state(ctx context.Context, number int) (indexState, error) {
 	return state, nil
 }
 
+// generation returns a generation without a session, which cannot be written.
 func (s *Store) generation(number int) *Generation {
-	g := &Generation{store: s, names: s.names.generation(number), term: s.term.Load()}
-	g.names.writer = writerAlias(g.names.index, g.term)
+	g := &Generation{store: s, names: s.names.generation(number)}
+	g.names.writer = writerAlias(g.names.index, s.term.Load())
 	return g
 }
 
@@ -169,7 +177,7 @@ func (s *Store) generation(number int) *Generation {
 // has its replicas, as far as the cluster has nodes for them.
 func (s *Store) Prepare(ctx context.Context, number int) error {
 	g := s.generation(number)
-	if err := s.checkTerm(ctx, g.term); err != nil {
+	if err := s.checkTerm(ctx, s.term.Load()); err != nil {
 		return fmt.Errorf("prepare promotion of %s: %w", g.names.index, err)
 	}
 	if err := s.goLive(ctx, g); err != nil {
@@ -228,7 +236,7 @@ func (s *Store) Promote(ctx context.Context, number int) error {
 	defer s.promoting.Unlock()
 	about := state.Mappings.Meta.Lanternist
 	s.begin(s, g.names.index)
-	err = s.moveAliases(ctx, states, g.names.index)
+	err = s.sessions.Promote(number, func() error { return s.moveAliases(ctx, states, g.names.index) })
 	if err == nil {
 		s.client.origins.Store(about.Hash, about.origin())
 	}

@@ -59,6 +59,22 @@ func processesOf(open func(*testing.T, *views.View) *search.Store) func(*testing
 
 func TestFences(t *testing.T) { sinktest.RunFences(t, processesOf(open)) }
 
+func TestRestores(t *testing.T) {
+	sinktest.RunRestores(t, func(t *testing.T, view *views.View) sinktest.Restorable {
+		s := open(t, view)
+		return sinktest.Restorable{
+			Store: s, Save: func() func() { return search.SaveIndices(t, s) },
+			Reads: map[string]func(context.Context) ([]byte, error){
+				"get": func(ctx context.Context) ([]byte, error) {
+					hit, _, err := s.Get(ctx, "1")
+					return hit.Source, err
+				},
+				"search": sinktest.FirstOfSearch(s.Search),
+			},
+		}
+	})
+}
+
 func TestSearchSuite(t *testing.T) { sinktest.RunSearch(t, engineOf(open)) }
 
 func TestRestrictedSuite(t *testing.T) { restrictedtest.Run(t, engineOf(open)) }

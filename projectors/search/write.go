@@ -2,6 +2,7 @@ package search
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -34,13 +35,13 @@ const (
 type write struct {
 	client     *Client
 	target     string           // an index or alias
-	creates    bool             // whether the request may create the index
+	generation *Generation      // nil for an index of another package, which the request may create
+	checkpoint *sink.Checkpoint // to save; may be nil
 	companions *companionWriter // may be nil
 	storesIDs  bool             // see idMember
 	terms      *termsWriter     // may be nil
 	keys       *keysWriter      // may be nil
 	ranks      ranks
-	fenced     *Generation // nil unless it is written under a term
 	docs       []views.Document
 	tail       []byte
 	mu         sync.Mutex
@@ -48,15 +49,13 @@ type write struct {
 	failures   []sink.Failure
 	newer      []int  // documents that the index holds in a newer version
 	answered   []bool // by document, when there is more than one request: applied, or named in failures
-	called     stopwatch
 }
 
 // Write implements sink.Generation.
 func (g *Generation) Write(ctx context.Context, version event.Offset, docs []views.Document) ([]sink.Failure, error) {
-	if g.term != 0 {
-		g.store.repeats.record(time.Now(), g, version, docs)
-	}
-	if len(docs) > 0 && docs[0].ID != checkpointID {
+	g.Sending(version)
+	g.store.repeats.record(time.Now(), g, version, docs)
+	if len(docs) > 0 {
 		defer g.store.visible.wrote(version)
 	}
 	w := g.newWrite(version, docs)
@@ -68,7 +67,6 @@ func (g *Generation) Write(ctx context.Context, version event.Offset, docs []vie
 
 // run sends everything. The first chunk is sent by the caller's goroutine; others are started while documents are left.
 func (w *write) run(ctx context.Context) error {
-	w.called.set(time.Now())
 	first := w.client.chunk()
 	w.fill(first)
 	if w.done() { // the common case: one request
@@ -94,7 +92,7 @@ func (w *write) run(ctx context.Context) error {
 // reportUnanswered adds the documents without an answer to the failures, if others have one and the error is transient.
 // Without this, a cluster so slow that each Write has an unanswered request would get the same documents for ever.
 func (w *write) reportUnanswered(err error) bool {
-	if sink.Class(err) != sink.Transient || !slices.Contains(w.answered, true) {
+	if sink.Class(err) != sink.Transient || errors.Is(err, sink.ErrLost) || !slices.Contains(w.answered, true) {
 		return false
 	}
 	for _, f := range w.failures {
@@ -202,10 +200,8 @@ func (w *write) finish(ctx context.Context, c *chunk) error {
 			return w.split(ctx, c, err)
 		case status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable:
 			out.again, out.refused = append(out.again[:0], c.index...), err
-		case err != nil && w.fenced != nil:
-			return w.fenced.explain(ctx, err)
 		case err != nil:
-			return err
+			return w.generation.explain(ctx, err)
 		}
 		w.name(out.failures)
 		w.took(c, out.again)
@@ -274,9 +270,6 @@ func (w *write) split(ctx context.Context, c *chunk, tooLarge error) error {
 
 // send performs one bulk request. reusable reports whether the transport has stopped reading the body of c.
 func (w *write) send(ctx context.Context, c *chunk) (reusable bool, out outcome, err error) {
-	if w.called.late() {
-		return true, out, errLate
-	}
 	c.body = c.body[:0]
 	c.reply.Reset()
 	for _, i := range c.index {
@@ -285,16 +278,20 @@ func (w *write) send(ctx context.Context, c *chunk) (reusable bool, out outcome,
 			c.body = w.withMembers(c.body, d)
 		}
 	}
-	guarded := w.needsGuard(c)
-	if guarded {
-		c.body = append(c.body, guardAction...)
+	var s *stamp
+	if g := w.generation; g != nil {
+		s = g.Writes.begin()
+		defer g.Writes.end(s)
+		if c.body, err = w.appendMark(c.body, s); cmp.Or(err, g.Err()) != nil {
+			return true, out, cmp.Or(err, g.Err())
+		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, w.client.cfg.BulkTimeout)
 	defer cancel()
 	body := newBulkBody(c.body, nil)
 	began := time.Now()
 	body.readers.Add(1)
-	err = w.client.exchange(ctx, w.request(body, !w.creates), &c.reply)
+	err = w.client.exchange(ctx, w.request(body, s != nil), &c.reply)
 	reusable = body.readers.Load() == 0
 	if err != nil {
 		if errors.Is(err, context.DeadlineExceeded) {
@@ -306,7 +303,14 @@ func (w *write) send(ctx context.Context, c *chunk) (reusable bool, out outcome,
 		return reusable, out, classify(err)
 	}
 	w.client.size.Accepted(len(c.body), time.Since(began))
-	out, err = readReply(c.reply.Bytes(), c.index, guarded)
+	if s != nil {
+		if err := w.readMark(c.reply.Bytes(), s); lacksRoom(statusOf(err)) { // no document counts without the mark
+			return reusable, outcome{again: slices.Clone(c.index), refused: err}, nil
+		} else if err != nil {
+			return reusable, out, err
+		}
+	}
+	out, err = readReply(c.reply.Bytes(), c.index, s != nil)
 	w.outdated(out.newer)
 	return reusable, out, err
 }
@@ -324,16 +328,13 @@ func (w *write) request(body io.Reader, requireAlias bool) esapi.BulkRequest {
 type bulkBody struct {
 	whole   []byte
 	text    *bytes.Reader
-	last    stopwatch // when the transport read last
 	parent  *bulkBody // nil for the first
 	readers atomic.Int32
 	closed  atomic.Bool
 }
 
 func newBulkBody(text []byte, parent *bulkBody) *bulkBody {
-	b := &bulkBody{whole: text, text: bytes.NewReader(text), parent: parent}
-	b.last.set(time.Now())
-	return b
+	return &bulkBody{whole: text, text: bytes.NewReader(text), parent: parent}
 }
 
 // again returns the body for a repetition of the request.
@@ -342,15 +343,8 @@ func (b *bulkBody) again() (io.ReadCloser, error) {
 	return newBulkBody(b.whole, b), nil
 }
 
-// Read implements io.Reader. After a pause it fails, and with it the request, so that the rest is not sent.
-// Elasticsearch applies at most what it received before the pause.
-func (b *bulkBody) Read(into []byte) (int, error) {
-	if b.last.late() {
-		return 0, errLate
-	}
-	b.last.set(time.Now())
-	return b.text.Read(into)
-}
+// Read implements io.Reader.
+func (b *bulkBody) Read(into []byte) (int, error) { return b.text.Read(into) }
 
 // Close records that the transport has stopped reading the body.
 func (b *bulkBody) Close() error {

@@ -130,15 +130,20 @@ func TestIndexDeletedUnderUsIsLostAndNotMadeAgain(t *testing.T) {
 	}
 }
 
-func TestClosedIndexIsFatal(t *testing.T) {
+func TestClosedIndexIsAwaited(t *testing.T) {
 	t.Parallel()
 	c := client(t)
-	_, g := orders(t, c)
+	s, g := orders(t, c)
 	raw(t, c, http.MethodPost, "/"+c.cfg.Prefix+"orders-g1/_close", nil, nil)
 	_, err := g.Write(t.Context(), 5, []views.Document{doc("1", `{}`), doc("2", `{}`)})
-	if sink.Class(err) != sink.Fatal {
-		t.Errorf("%v is %s, want fatal", err, sink.Class(err))
+	if err == nil || sink.Class(err) != sink.Transient {
+		t.Errorf("write: %v is %s, want transient", err, sink.Class(err))
 	}
+	if _, err := s.Search(t.Context(), query.Query{}); err == nil || errors.Is(err, query.ErrBadQuery) || sink.Class(err) != sink.Transient {
+		t.Errorf("search: %v is %s, want transient", err, sink.Class(err))
+	}
+	raw(t, c, http.MethodPost, "/"+c.cfg.Prefix+"orders-g1/_open?wait_for_active_shards=1", nil, nil)
+	put(t, g, 5, doc("1", `{}`))
 }
 
 // TestBulkFaults causes faults between the client and the real cluster. Afterwards each document is in the index, or is
@@ -155,6 +160,7 @@ func TestBulkFaults(t *testing.T) {
 			for range bytes.Count(body, []byte(`"external_gte"`)) {
 				list = append(list, map[string]any{"index": map[string]any{"status": code, "error": map[string]any{"type": "es_rejected_execution_exception", "reason": "queue is full"}}})
 			}
+			list = append(list, map[string]any{"update": list[0].(map[string]any)["index"]}) // the mark
 			answer(w, http.StatusOK, map[string]any{"errors": true, "items": list})
 		}
 	}
@@ -185,8 +191,9 @@ func TestBulkFaults(t *testing.T) {
 		{name: "wrong password", times: 1, fault: status(401), err: true, class: sink.Fatal},
 		{name: "no right to write", times: 1, fault: status(403), err: true, class: sink.Fatal},
 		{name: "no right to index", times: 1, fault: items(403), err: true, class: sink.Fatal},
-		{name: "another server", times: 1, fault: status(404), err: true, class: sink.Fatal},
-		{name: "another kind of server", times: 1, fault: status(200), err: true, class: sink.Fatal},
+		{name: "another server", times: 1, fault: status(404), err: true},
+		{name: "a proxy refuses the request", times: 1, fault: status(400), err: true},
+		{name: "another kind of server", times: 1, fault: status(200), err: true},
 	}
 	for _, tc := range cases {
 		t.Run(tc.name, func(t *testing.T) {

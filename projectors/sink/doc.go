@@ -3,5 +3,6 @@
 //
 // A sink implements Store and Generation, and passes the suite in test/sinktest. Class decides whether a failed write is
 // repeated, becomes a dead letter, or stops its projector. A Circuit keeps calls away from a sink that does not answer,
-// and Fence keeps a replaced node from writing. WriteSize and SharedReads size the requests of a sink.
+// and Fence keeps a replaced daemon from writing. A Session notices a sink that goes back. WriteSize and SharedReads size
+// the requests of a sink.
 package sink

@@ -8,7 +8,7 @@ import (
 	"github.com/lanternist/lanternist/store/journal"
 )
 
-// Lease is the right to write a view in a cluster. One process holds it at a time. It is safe for concurrent use.
+// Lease is the right to write a view. One process holds it at a time. It is safe for concurrent use.
 type Lease interface {
 	// Term returns a number above 0 that increases with each change of the holder.
 	Term() uint64
@@ -37,7 +37,7 @@ func (e *TermError) Unwrap() error { return journal.ErrFenced }
 // Fence makes the holder of a lease the only writer of a store. With a nil lease it does nothing. A Runner and Fill
 // call it themselves; other callers need it before they drop a view.
 //
-// The sink may have a higher term than a valid lease, because the cluster's state was restored or created again. Then
+// The sink may have a higher term than a valid lease, because the daemon's state was restored or created again. Then
 // Fence raises the lease's term. A replaced holder cannot do that, because Lease.Raise refuses it.
 func Fence(ctx context.Context, store Store, lease Lease) error {
 	if lease == nil {
@@ -53,7 +53,7 @@ func Fence(ctx context.Context, store Store, lease Lease) error {
 		if !refused {
 			return err
 		}
-		if lease.Term() >= refusal.Stored { // the projector of another sink has raised it
+		if lease.Term() > refusal.Stored { // the projector of another sink has raised it
 			continue
 		}
 		if err := lease.Confirm(ctx); err != nil {

@@ -14,7 +14,7 @@ import (
 type Stale struct {
 	Branches []string `json:"branches"`
 	// Foreign has the tenants that may still have documents of another root table. Access rules must not grant these.
-	Foreign []string `json:"foreign,omitempty"`
+	Foreign []string `json:"foreign"`
 	// Since has, by tenant, when the watermark last covered it.
 	Since map[string]time.Time `json:"since"`
 	// Paused has the reasons of the last PauseBranches. A checkpoint does not store them.

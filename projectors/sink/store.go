@@ -59,7 +59,8 @@ func (i Info) IsEarlier() bool { return i.Number != 0 && i.Behavior < Behavior }
 // So a restored backup of the sink has the checkpoint that belongs to its documents.
 //
 // It covers only what was applied or parked. It may be behind that, but never ahead. A sink stores and returns all
-// fields without interpreting them, for example as JSON.
+// fields without interpreting them, for example as JSON. No field is omitted if it is empty, because Elasticsearch merges
+// a checkpoint into the one before.
 type Checkpoint struct {
 	// Offset is the position to continue from. Every event up to it was applied or parked. Documents may already show
 	// events up to Round.
@@ -73,12 +74,12 @@ type Checkpoint struct {
 	JournalID string        `json:"journal_id"` // the journal that the offsets belong to
 	// Served reports whether readers have seen the generation. A generation that is newer than the live one is half
 	// built if Served is false. Otherwise a rollback has replaced it, and it is kept.
-	Served bool      `json:"served,omitempty"`
+	Served bool      `json:"served"`
 	Time   time.Time `json:"time"` // when it was saved
 	// Stale has the tenants that the checkpoint does not cover; nil if it covers all.
-	Stale *Stale `json:"stale,omitempty"`
+	Stale *Stale `json:"stale"`
 	// Repaired is the offset at which a repair has last continued the generation, or 0. Older versions ignore it.
-	Repaired event.Offset `json:"repaired,omitempty"`
+	Repaired event.Offset `json:"repaired"`
 }
 
 // Store stores the generations of one view in one sink. Its methods may be called concurrently.
@@ -112,16 +113,15 @@ type Store interface {
 	Relabel(ctx context.Context, earlier Store, info Info) error
 
 	// UseTerm sets the term with which changes are made. It applies to this store, the stores of the view's other
-	// definitions, and the generations that they open or create afterwards. It does no I/O. A store without a term
-	// ignores the sink's term, so a single process can use what a cluster has written.
+	// definitions, and the generations that they open or create afterwards. It does no I/O. A store without a term,
+	// as that of a command, ignores the sink's term.
 	UseTerm(term uint64)
 	// Fence stores that term in the sink, which keeps it even when the view is dropped. After Fence has returned nil,
 	// the sink refuses every change of the view with a lower term, with a *TermError. Fence may be repeated.
 	Fence(ctx context.Context) error
+	// Leave is called when this process stops writing the view. Its reads then accept what another process writes.
+	Leave()
 
-	// Remembers returns the shortest time for which the sink remembers a deletion, or 0 if it never forgets. Within
-	// that time an older write changes nothing; after it, such a write would bring the document back.
-	Remembers() time.Duration
 	// Pushbacks returns how often the sink has reported that it has no room.
 	Pushbacks() uint64
 }
@@ -135,7 +135,8 @@ type Generation interface {
 	// that was refused; all others were applied. An error concerns the whole call: it is unknown which documents were
 	// applied, and the call may be repeated. Write must not use the documents after it has returned.
 	Write(ctx context.Context, version event.Offset, docs []views.Document) ([]Failure, error)
-	// Checkpoint returns the checkpoint saved last, or false if none was saved.
+	// Checkpoint returns the checkpoint saved last. It reports false if none was saved, or if the documents may be older.
+	// It returns ErrLost if the sink lacks a write that it has acknowledged; see Session.
 	Checkpoint(ctx context.Context) (Checkpoint, bool, error)
 	// SaveCheckpoint stores a checkpoint as durably as the documents of every Write that returned before the call.
 	SaveCheckpoint(ctx context.Context, cp Checkpoint) error

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"time"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
@@ -73,8 +72,8 @@ func (n *discardStore) SaveCheckpoint(_ context.Context, cp sink.Checkpoint) err
 
 func (n *discardStore) IDs(context.Context, func(string) error) error { return nil }
 
-func (*discardStore) Remembers() time.Duration { return 0 }
-func (*discardStore) Pushbacks() uint64        { return 0 }
+func (*discardStore) Leave()            {}
+func (*discardStore) Pushbacks() uint64 { return 0 }
 
 func (*discardStore) Count(context.Context) (int64, bool, error) { return 0, false, nil }
 

@@ -49,11 +49,7 @@ func searchProblems(ctx context.Context, cfg *config.Config, client *search.Clie
 	if cfg.Events.Audit != nil {
 		audit = client.Index(cfg.Events.Audit.Index) + "-2*"
 	}
-	checkRights := client.CheckRights
-	if cfg.Cluster != nil {
-		checkRights = client.CheckNodeRights
-	}
-	mayCheck, err := checkRights(ctx, stores, audit)
+	mayCheck, err := client.CheckRights(ctx, stores, audit)
 	if err != nil {
 		return append(problems, searchProblem("elasticsearch", err))
 	}

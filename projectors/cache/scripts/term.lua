@@ -1,4 +1,4 @@
--- Precedes each script that changes a view in a cluster. It removes the last key and the last argument.
+-- Precedes each script that changes a view under a term. It removes the last key and the last argument.
 -- KEYS  …, term   ARGV  …, expected term
 -- If the view has another term or none, returns the error "TERM <stored>" and changes nothing.
 local stored_term = redis.call('GET', table.remove(KEYS)) or ''
