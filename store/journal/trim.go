@@ -182,7 +182,8 @@ func (j *Journal) makeRoom(ctx context.Context, bytes uint64, patience bool) err
 	if size == 0 {
 		return nil
 	}
-	said := false
+	var waitsFor, reported string // readers
+	var due <-chan time.Time
 	defer func() {
 		j.mu.Lock()
 		j.blocked = ""
@@ -213,23 +214,28 @@ func (j *Journal) makeRoom(ctx context.Context, bytes uint64, patience bool) err
 		freed := j.freed.Next()
 		retained := j.head.end() - j.first.position
 		j.mu.Unlock()
-		if !said {
-			said = true
+		if name != waitsFor {
+			waitsFor, due = name, time.After(reportAfter)
+		}
+		select {
+		case <-due:
+			reported = name
 			j.log.Error("journal is full: appends wait for a reader", "reader", name, "needs", sequence,
 				"bytes", retained, "bound", size,
 				"hint", "restore the reader's target, raise journal.retention.size, or remove the reader")
-		}
-		select {
 		case <-freed:
 		case <-ctx.Done():
 			return fmt.Errorf("%w: %s still needs batch %d: %w", ErrFull, name, sequence, ctx.Err())
 		}
 	}
-	if said {
+	if reported != "" {
 		j.log.Info("journal has room again")
 	}
 	return nil
 }
+
+// reportAfter is how long Append waits for a reader before it logs that. One that is only about to move is not named.
+const reportAfter = time.Second
 
 // fits reports whether that many more bytes are within the size bound. A journal of one batch has room for any number.
 func (j *Journal) fits(bytes uint64) bool {
