@@ -96,8 +96,8 @@ func (s *Store) fenceOnce(ctx context.Context, term uint64) (done bool, err erro
 func (s *Store) storedTerms(listed map[string]indexState, term uint64) (stored []uint64, err error) {
 	index, ok := listed[s.names.terms]
 	if m := index.Mappings.Meta.Lanternist; ok && (m == nil || m.Format != termsFormat) {
-		return nil, sink.Fatalf("run the version that wrote it, or "+s.client.otherPrefix(),
-			"index %s was not made by this version of Lanternist, which reads format %d", s.names.terms, termsFormat)
+		return nil, foreignIndexError{sink.Fatalf("run the version that wrote it, or "+s.client.otherPrefix(),
+			"index %s was not made by this version of Lanternist, which reads format %d", s.names.terms, termsFormat), s}
 	}
 	for alias := range index.Aliases {
 		if n, ok := numberAfter(alias, s.names.termPrefix); ok {

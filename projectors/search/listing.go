@@ -3,8 +3,10 @@ package search
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
@@ -126,8 +128,8 @@ func (s *Store) own(listed map[string]indexState) (map[string]indexState, error)
 		}
 		about := state.Mappings.Meta.Lanternist
 		if about == nil || about.View != s.view || about.Format < 1 {
-			return nil, sink.Fatalf(s.client.otherPrefix(),
-				"%w: index %s was not made by this version of Lanternist for view %s", sink.ErrNameTaken, name, s.view)
+			return nil, foreignIndexError{sink.Fatalf(s.client.otherPrefix(),
+				"%w: index %s was not made by this version of Lanternist for view %s", sink.ErrNameTaken, name, s.view), s}
 		}
 		if err := jsonrecord.Check(about.Format, indexFormat); err != nil { // only here, because views share a listing
 			return nil, sink.Fatalf(s.client.otherPrefix(), "%w: index %s of view %s: %w", sink.ErrNameTaken, name, s.view, err)
@@ -140,4 +142,21 @@ func (s *Store) own(listed map[string]indexState) (map[string]indexState, error)
 	}
 	s.noteLeftAliases(states)
 	return states, nil
+}
+
+// foreignIndexError means that an index lacks Lanternist's description. So does a clone until its shard has started. A
+// runner that the error has stopped starts again when that has changed.
+type foreignIndexError struct {
+	error
+	store *Store
+}
+
+func (e foreignIndexError) Unwrap() error { return e.error }
+
+// Corrected reports whether the view's indices and the index of terms have their descriptions.
+func (e foreignIndexError) Corrected(ctx context.Context) bool {
+	listed, err := e.store.list(ctx)
+	_, foreign := e.store.own(listed)
+	_, foreignTerms := e.store.storedTerms(listed, math.MaxUint64)
+	return errors.Join(err, foreign, foreignTerms) == nil
 }
