@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/row"
+
+	"github.com/lanternist/lanternist/internal/expr"
 )
 
 // ruleLookups warns of lookups that read the documents of all callers. The API refuses a page that skips too many
@@ -18,7 +20,7 @@ func (c *compiler) ruleLookups(rules []Rule) {
 	for i, r := range rules {
 		var personal []string // the fields that the rule compares with claims
 		for _, condition := range r.Compared() {
-			if len(claimsOf(condition.Expression)) > 0 {
+			if len(expr.ClaimPaths(programOf(condition.Expression))) > 0 {
 				personal = append(personal, condition.Field)
 			}
 		}

@@ -14,7 +14,7 @@ type orderedRule struct {
 	claims [][]string    // for each of its Alternatives, the claims that the conditions read
 }
 
-// ruleOrder refuses a rule if its callers can get more from another rule. It warns of other rules that never apply.
+// ruleOrder refuses a rule if its callers can get more from another rule. It warns of rules and defaults that never apply.
 func (c *compiler) ruleOrder(rules []Rule) {
 	all := ordered(rules)
 	for i := range all {
@@ -23,6 +23,11 @@ func (c *compiler) ruleOrder(rules []Rule) {
 		if at.Text, wider = ruleProblem(all, i); wider < len(all) {
 			c.made.refusedRules = append(c.made.refusedRules, at)
 		} else if at.Text != "" {
+			c.made.warnings = append(c.made.warnings, at)
+		}
+		if expr.HasDefault(all[i].when) || slices.ContainsFunc(all[i].Compared(), func(c RuleRow) bool { return expr.HasDefault(programOf(c.Expression)) }) {
+			at.Text = fmt.Sprintf("rule %q has a test or default for a missing claim, which grants nothing; "+
+				"give the claim a default where it is defined, as in roles: coalesce(jwt.roles, [])", all[i].Name)
 			c.made.warnings = append(c.made.warnings, at)
 		}
 	}
@@ -60,12 +65,12 @@ func ordered(rules []Rule) []orderedRule {
 	for i, r := range rules {
 		all[i].Rule = r
 		if r.When != "" {
-			all[i].when, _ = expr.CompileRule(r.When) // Parse has reported its mistakes
+			all[i].when = programOf(r.When)
 		}
 		for _, rows := range r.Alternatives() {
 			var claims []string
 			for _, condition := range rows {
-				claims = append(claims, claimsOf(condition.Expression)...)
+				claims = append(claims, expr.ClaimPaths(programOf(condition.Expression))...)
 			}
 			all[i].claims = append(all[i].claims, claims)
 		}
@@ -73,13 +78,25 @@ func ordered(rules []Rule) []orderedRule {
 	return all
 }
 
-func claimsOf(expression string) []string {
+func programOf(expression string) *expr.Program {
 	program, _ := expr.CompileRule(expression) // Parse has reported its mistakes
-	return expr.ClaimPaths(program)
+	return program
 }
 
 // isForAll reports whether the rule applies to every caller that reaches it.
-func (r *Rule) isForAll() bool { return r.When == "" || oneLine(r.When) == "true" }
+func (r *orderedRule) isForAll() bool {
+	if r.when == nil {
+		return true
+	}
+	result, _ := r.when.Eval(expr.Claims{}) // an error leaves no value
+	holds, _ := result.Holds()
+	return holds
+}
+
+// GrantsNothing reports whether the rule compares a field with the empty list.
+func (r *Rule) GrantsNothing() bool {
+	return slices.ContainsFunc(r.Rows, func(c RuleRow) bool { return oneLine(c.Expression) == "[]" })
+}
 
 // shadowedRule returns a problem if the earlier rule first applies to all callers of r. Otherwise it returns "".
 func shadowedRule(r, first orderedRule) string {
@@ -104,8 +121,8 @@ func escapableRule(all []orderedRule, at int) (problem string, wider int) {
 	shared := expr.CommonPaths(slices.Concat(r.claims...), expr.ClaimPaths(r.when))
 	for i := at + 1; i < len(all) && !r.isForAll(); i++ {
 		later := all[i]
-		if slices.ContainsFunc(later.Rows, func(c RuleRow) bool { return oneLine(c.Expression) == "[]" }) {
-			continue // it grants nothing
+		if later.GrantsNothing() {
+			continue
 		}
 		for _, claim := range shared {
 			if slices.ContainsFunc(later.claims, func(needed []string) bool { return !slices.Contains(needed, claim) }) {
@@ -113,8 +130,9 @@ func escapableRule(all []orderedRule, at int) (problem string, wider int) {
 					"let when test another claim, such as a role", r.Name, claim, later.Name), i
 			}
 		}
-		if later.isForAll() && later.isWiderThan(&r.Rule) {
-			return fmt.Sprintf("rule %q grants less than rule %q, which a caller gets who lacks the claims of its when; give rule %[2]q a when", r.Name, later.Name), i
+		if later.isForAll() {
+			return fmt.Sprintf("a caller who lacks the claims that rule %q tests gets rule %q; "+
+				"give rule %[2]q a when that names its callers, such as user.role == 'member'", r.Name, later.Name), i
 		}
 	}
 	return "", len(all)

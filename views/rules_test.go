@@ -137,14 +137,15 @@ func TestMistakeLeavesNoRules(t *testing.T) {
 func TestOrderOfRules(t *testing.T) {
 	const own, all = "rows: {id: user.id}, fields: all", "rows: all, fields: all"
 	const either = "rows: {any: [{id: user.id}, {tags: user.tags}]}, fields: all"
+	const lacking = `:11: a caller who lacks the claims that rule "a" tests gets rule "b"`
 	for _, c := range [][3]string{
 		{all, "when: user.admin, " + all, `:12: rule "b" never applies, because rule "a" applies to every end user; move`},
 		{own, "rows: {tags: user.id}, fields: all", `:12: rule "b" never applies, because rule "a" applies to every end user; give that one a when`},
 		{"when: user.a, " + own, "when: user.a, " + all, `:12: rule "b" never applies, because rule "a" has the same when`},
 		{"when: has(user.id), " + own, "when: user.a, " + all, `:11: rule "a" reads user.id in both when and rows`},
-		{"when: user.guest, " + own, all, `:11: rule "a" grants less than rule "b"`},
-		{"when: user.guest, rows: all, fields: [id]", all, `:11: rule "a" grants less than rule "b"`},
-		{"when: user.guest, rows: {tags: user.id}, fields: [id]", own, `:11: rule "a" grants less than rule "b"`},
+		{"when: user.guest, " + own, all, lacking},
+		{"when: user.guest, rows: all, fields: [id]", all, lacking},
+		{"when: user.guest, rows: {tags: user.id}, fields: [id]", own, lacking},
 		{own, "rows: {tags: user.id}, fields: all", "write one rule with rows: {any: "},
 		{"when: false, " + all, own, `:11: rule "a" never applies, because its when is false`},
 		{"when: user.a, " + own, "when: user.b && user.a, " + all, `:12: rule "b" never applies, because the when of rule "a" is true`},
@@ -155,19 +156,23 @@ func TestOrderOfRules(t *testing.T) {
 		{`when: "user.a.all(x, x)", ` + all, `when: "user.b.all(x, x)", ` + own, ""},
 		{"when: has(user.tags), " + either, own, `:11: rule "a" reads user.tags in both`},
 		{"when: has(user.id), " + own, either, `:11: rule "a" reads user.id in both`},
-		{"when: user.guest, " + own, either, `:11: rule "a" grants less than rule "b"`},
+		{"when: user.guest, " + own, either, lacking},
 		{"when: has(user.id), " + own, `rows: {id: "[]"}, fields: all`, ""},
-		{"when: user.member, " + either, own, ""},
-		{"when: user.support, rows: all, fields: [id]", own, ""},
-		{"when: user.admin, " + all, own, ""},
+		{"when: user.member, " + either, own, lacking},
+		{"when: user.support, rows: all, fields: [id]", own, lacking},
+		{"when: user.admin, " + all, own, lacking},
+		{"when: user.guest, " + own, "when: 1 == 1 || user.a, " + all, lacking},
+		{"when: user.a, " + own, `when: "!has(user.b)", ` + own, `:12: rule "b" has a test or default for a missing claim`},
+		{"when: user.a, " + own, `when: user.b, rows: {id: "coalesce(user.id, 1)"}, fields: all`, `:12: rule "b" has a test or default`},
+		{"when: user.a, " + own, `when: has(user.b), rows: {tags: "['*'] + coalesce(user.tags, [])"}, fields: all`, ""},
 		{"when: user.guest, " + own, "when: user.member, " + all, ""},
-		{"when: user.known, " + own, "rows: all, fields: [id]", ""},
-		{"when: user.id == 1, " + own, "rows: {tags: user.id}, fields: all", ""},
+		{"when: user.known, " + own, "rows: all, fields: [id]", lacking},
+		{"when: user.id == 1, " + own, "rows: {tags: user.id}, fields: all", lacking},
 	} {
 		v := compileView(t, ruledView+fmt.Sprintf("access:\n- {rule: a, %s}\n- {rule: b, %s}", c[0], c[1]))
 		w, refused := slices.Concat(v.Warnings(), v.RefusedRules()), len(v.RefusedRules())
 		safe := 2
-		if strings.Contains(c[2], "in both") || strings.Contains(c[2], "grants less") {
+		if strings.Contains(c[2], "in both") || strings.Contains(c[2], "who lacks") {
 			safe = 1
 		} else if strings.Contains(c[2], "move it before") {
 			safe = 0

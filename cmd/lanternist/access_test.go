@@ -23,7 +23,7 @@ fields: [id, tenant, margin]
 cache: {}
 access:
   - {rule: manager, when: "'manager' in user.roles", rows: all, fields: all, history: true}
-  - {rule: member, rows: {tenant: user.tenant}, fields: [id, tenant]}
+  - {rule: member, when: has(user.tenant), rows: {tenant: user.tenant}, fields: [id, tenant]}
 `
 
 const explainSecret = "0123456789abcdef0123456789abcdef"
@@ -114,7 +114,7 @@ func TestExplainPrints(t *testing.T) {
 		result, want string
 	}{
 		{accessExplainCmd{Key: "acme", ID: "42"}, resultVisible, `
-manager  skipped: user.roles is absent
+manager  undecided: user.roles is absent, so it limits the later rules
 member   applies: tenant:acme
 hidden   margin
 42       visible: {"id":"42","tenant":"acme"}
@@ -131,12 +131,13 @@ history  visible: the earlier states that meet the rule
 `},
 		{accessExplainCmd{TokenFile: tokenFile(t, map[string]any{"tenant": ""})}, resultForbidden, `
 user.roles  absent: no such key: roles
-manager     skipped: user.roles is absent
+manager     undecided: user.roles is absent, so it limits the later rules
 member      applies: no documents
 orders      forbidden: user.tenant is empty
 `},
-		{accessExplainCmd{Claims: `{"roles": "manager", "tenant": "acme"}`}, resultForbidden, `
-manager  undecided: 'manager' in user.roles has failed: no such overload, so no later rule is tried
+		{accessExplainCmd{Claims: `{"roles": "manager", "tenant": null}`}, resultForbidden, `
+manager  undecided: 'manager' in user.roles has failed: no such overload, so it limits the later rules
+member   undecided: user.tenant is missing or has another type, so it limits the later rules
 orders   forbidden: no rule applies
 `},
 	} {

@@ -23,7 +23,7 @@ type ClaimsFrom struct {
 
 // NewClaimsFrom compiles the expression of the id, and returns its mistakes. With a mistake, DocumentID always fails.
 func NewClaimsFrom(view, id string, claims []string) (_ *ClaimsFrom, mistakes []string) {
-	program, problems := expr.CompileRule(id)
+	program, problems := expr.CompileClaim(id)
 	for _, p := range problems {
 		mistakes = append(mistakes, p.String())
 	}

@@ -35,6 +35,8 @@ type Config struct {
 	// ExactQuotients repeats an evaluation that has mixed integers with doubles, if it has also truncated a quotient of
 	// integers. The second evaluation keeps the fraction, so total * (percent / 100) is not 0.
 	ExactQuotients bool
+	// Strictness selects the tests that have no result. Default: Lenient.
+	Strictness Strictness
 }
 
 // Env compiles the expressions of one place. It is safe for concurrent use if Config.Types is.

@@ -31,6 +31,9 @@ const (
 	orFalse    = "@orFalse"  // a test of such a path
 	holds      = "@holds"    // a condition, which is false if it is null
 	loop       = "@loop"     // a loop, which is null if its range is
+	isPresent  = "@present"  // has(…), which is null for a missing value
+	asKnown    = "@known"    // a condition or an optional, which fails without a value
+	asList     = "@list"     // a range, which is null if it is no list
 	and        = "@and"
 	or         = "@or"
 )

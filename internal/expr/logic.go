@@ -11,7 +11,7 @@ import (
 // lazyFunctions are the functions that evaluate their arguments only as far as needed, or that see their errors.
 var lazyFunctions = map[string]func(c *call, f *frame) ref.Val{
 	and: logic(types.False), or: logic(types.True), holds: condition, coalesce: firstValue, asRange: loopRange, loop: loopResult,
-	orNull: unlessAbsent(types.NullValue), orFalse: unlessAbsent(types.False),
+	orNull: unlessAbsent(types.NullValue), orFalse: unlessAbsent(types.False), isPresent: present, asKnown: known, asList: listOnly,
 }
 
 // logic returns "and" or "or" with three values. The decisive value of an operand is the result, even if another

@@ -38,6 +38,10 @@ func (p *planner) decorate(n node) (node, error) {
 	if name == operators.Divide && p.cfg.Columns != nil {
 		c.numeric = refusingZero(c.numeric)
 	}
+	strict := p.cfg.Strictness.strictFunction(name)
+	if strict != nil {
+		c.own = strict
+	}
 	c.byName, c.byOverload = originals()[name], originals()[c.overload]
 	c.estimate, c.searches = estimates[name], slices.Contains(searches, name)
 	if c.comparer = p.comparers[n.ID()]; c.comparer != nil {
@@ -50,7 +54,7 @@ func (p *planner) decorate(n node) (node, error) {
 		}
 	}
 	switch {
-	case name == operators.In && c.comparer == nil && c.overload == overloads.InList && areTexts(constant(c.args[1])):
+	case name == operators.In && c.comparer == nil && strict == nil && c.overload == overloads.InList && areTexts(constant(c.args[1])):
 		return n, nil // the optimizer makes a set of them
 	case name == "distinct" || name == "sort" || name == sortByKeys:
 		c.overload = "" // they charge their own cost

@@ -35,7 +35,7 @@ func newProgram(env *cel.Env, checked *ast.AST, text string, cfg *Config) (*Prog
 		t.castMissing()
 		origin = t.trace(checked.Expr(), nil)
 	}
-	r := newRewriter(checked, text, t.casts)
+	r := newRewriter(checked, text, t.casts, cfg.Strictness)
 	tree := r.tree()
 	planned, err := env.PlanProgram(tree, cel.CustomDecoratorV2((&planner{cfg, r.sites, t.comparers, r.loops}).decorate),
 		cel.CostLimit(cfg.CostLimit), cel.EvalOptions(cel.OptOptimize), cel.InterruptCheckFrequency(interruptEvery))

@@ -34,12 +34,17 @@ type rewriter struct {
 	casts   map[int64][]string // see tracer
 	lastID  int64
 	loops   bool
+
+	strict    Strictness
+	listParts map[int64]bool // see addListParts
 }
 
-func newRewriter(checked *ast.AST, text string, casts map[int64][]string) *rewriter {
+func newRewriter(checked *ast.AST, text string, casts map[int64][]string, strict Strictness) *rewriter {
+	listParts := map[int64]bool{}
+	addListParts(checked.Expr(), listParts)
 	return &rewriter{
 		ExprFactory: ast.NewExprFactory(), checked: checked, source: []rune(text), casts: casts,
-		types: maps.Clone(checked.TypeMap()), sites: map[int64]site{}, lastID: ast.MaxID(checked),
+		types: maps.Clone(checked.TypeMap()), sites: map[int64]site{}, lastID: ast.MaxID(checked), strict: strict, listParts: listParts,
 	}
 }
 
@@ -49,6 +54,9 @@ func (r *rewriter) tree() *ast.AST {
 
 func (r *rewriter) copy(e ast.Expr) ast.Expr {
 	copied := r.copyNode(e)
+	if r.strict == StrictPresence && r.isOptionalMember(e) {
+		copied = r.wrap(asKnown, copied)
+	}
 	for _, function := range r.casts[e.ID()] {
 		copied = r.wrap(function, copied)
 	}
@@ -63,7 +71,9 @@ func (r *rewriter) copyNode(e ast.Expr) ast.Expr {
 		}
 	case ast.SelectKind:
 		s := e.AsSelect()
-		if s.IsTestOnly() {
+		if s.IsTestOnly() && r.strict == StrictPresence {
+			return r.wrap(isPresent, r.NewSelect(e.ID(), r.copy(s.Operand()), s.FieldName()))
+		} else if s.IsTestOnly() {
 			return r.NewPresenceTest(e.ID(), r.copy(s.Operand()), s.FieldName())
 		}
 		return r.NewSelect(e.ID(), r.copy(s.Operand()), s.FieldName())
@@ -79,7 +89,11 @@ func (r *rewriter) copyNode(e ast.Expr) ast.Expr {
 	case ast.ComprehensionKind:
 		c := e.AsComprehension()
 		r.loops = true
-		return r.wrap(loop, r.NewComprehensionTwoVar(e.ID(), r.wrap(asRange, r.copy(c.IterRange())), c.IterVar(), c.IterVar2(), c.AccuVar(),
+		over := r.copy(c.IterRange())
+		if r.strictness(e.ID()) == StrictPresence {
+			over = r.wrap(asList, over)
+		}
+		return r.wrap(loop, r.NewComprehensionTwoVar(e.ID(), r.wrap(asRange, over), c.IterVar(), c.IterVar2(), c.AccuVar(),
 			r.copy(c.AccuInit()), r.copy(c.LoopCondition()), r.copy(c.LoopStep()), r.copy(c.Result())))
 	case ast.CallKind:
 		return r.call(e.ID(), e.AsCall())
@@ -115,7 +129,15 @@ func (r *rewriter) call(id int64, c ast.CallExpr) ast.Expr {
 	case operators.LogicalOr:
 		name = or
 	case operators.Conditional:
-		args[0] = r.wrap(holds, args[0])
+		if r.strictness(id) == Lenient {
+			args[0] = r.wrap(holds, args[0])
+		} else {
+			args[0] = r.wrap(asKnown, args[0])
+		}
+	case coalesce:
+		if r.strictness(id) == StrictPresence {
+			return args[0]
+		}
 	}
 	s := site{integer: slices.ContainsFunc(operands, asksForInteger)}
 	for _, operand := range operands {

@@ -24,7 +24,7 @@ type projectShape struct {
 
 // projectRule is an access rule. rows has the claim for each compared field.
 type projectRule struct {
-	role   int // 0: the rule has no when
+	role   int // 0: the rule is for all roles
 	rows   map[string]string
 	fields []string // nil: all
 }
@@ -52,7 +52,7 @@ func (v projectVersion) yaml() string {
 		for _, field := range slices.Sorted(maps.Keys(r.rows)) {
 			rows = append(rows, field+": user."+r.rows[field])
 		}
-		text += fmt.Sprintf("  - {rule: r%d, %srows: %s, fields: %s}\n", i, ifElse(r.role == 0, "when: '!has(user.banned)', ", fmt.Sprintf("when: user.role == %d, ", r.role)),
+		text += fmt.Sprintf("  - {rule: r%d, %srows: %s, fields: %s}\n", i, ifElse(r.role == 0, "when: user.role > 0, ", fmt.Sprintf("when: user.role == %d, ", r.role)),
 			ifElse(rows == nil, "all", "{"+strings.Join(rows, ", ")+"}"), ifElse(r.fields == nil, "all", "["+strings.Join(r.fields, ", ")+"]"))
 	}
 	return text

@@ -79,7 +79,8 @@ func modelOfInboxGuide(t *testing.T, cached bool) inboxGuide {
 	g.files["schema.sql"] += inboxRows + inboxPolicy
 	g.edit("lanternist.yaml", "claims: [", "claims: [guest, ")
 	g.edit("views/users.yaml", "cache: {}", "  guest:\n"+ifElse(cached, "cache: {}", "search: {}"))
-	g.edit("views/tasks.yaml", "- rule: member\n", "- rule: member\n    when: '!has(user.guest) || user.guest != true'\n")
+	g.edit("views/tasks.yaml", "- rule: member\n", "- rule: member\n    when: '!user.guest'\n")
+	g.files["views/tasks.yaml"] += "  - {rule: none, rows: {id: '[]'}, fields: all}\n" // for a deleted user
 	g.edit("views/tasks.yaml", "access:\n", "access:\n"+inboxGuestRule)
 	g.edit("views/tasks.yaml", "postgres: {indexes: [[org, created]]}", "search: {}"+ifElse(cached, "\ncache: {lookups: [[org, status]]}", ""))
 	return g

@@ -27,7 +27,7 @@ var editableClaims = map[string]string{"user_metadata": "app_metadata", "unsafe_
 
 var environment = expr.NewEnv(expr.Config{
 	Variables: map[string]*cel.Type{"jwt": cel.MapType(cel.StringType, cel.DynType)},
-	CostLimit: costLimit,
+	CostLimit: costLimit, Strictness: expr.StrictTypes,
 })
 
 // compileExpression returns nil after it has reported a mistake.

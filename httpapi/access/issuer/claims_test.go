@@ -31,6 +31,9 @@ func TestClaims(t *testing.T) {
 		{"jwt.x", `18446744073709551617`, nil, "does not fit in 64 bits"},
 		{"jwt.x", `[{"a":1.00000000000000000001}]`, nil, "does not fit in 64 bits"},
 		{"jwt.x", `1e9999`, nil, "does not fit in 64 bits"},
+		{"coalesce(jwt.x, [])", `null`, []any{}, ""},
+		{"jwt.x == null || 'y' in jwt ? 'none' : 'some'", `0`, "some", ""},
+		{"jwt.x == 'guest' ? 'guest' : 'member'", `["guest"]`, nil, "jwt.x is null"},
 		{"jwt.y.z", `0`, nil, "no such key: y"},
 		{"int(jwt.x)", `"acme"`, nil, "conversion"},
 		{"timestamp(jwt.x)", `0`, nil, "convert it with string"},
@@ -65,4 +68,12 @@ func TestRequire(t *testing.T) {
 	}
 	w.refuses(sign(ecKey, nil, nil), "no such key: verified")
 	w.refuses(sign(ecKey, nil, object{"verified": true, "aud": "web"}), "its aud is")
+}
+
+func TestRequireNeedsTheTypeThatItCompares(t *testing.T) {
+	w := newWorld(t, func(s *Settings) { s.Require = "jwt.role != 'anon' && !has(jwt.act)" })
+	w.accepts(sign(ecKey, nil, object{"role": "member"}))
+	for _, value := range []any{"anon", []string{"anon"}, 1, json.RawMessage("null")} {
+		w.refuses(sign(ecKey, nil, object{"role": value}), "require of the issuer shop is not true")
+	}
 }

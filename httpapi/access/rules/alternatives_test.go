@@ -47,10 +47,10 @@ func TestFieldNamedAny(t *testing.T) {
 	}
 }
 
-func TestLostClaimOfAnAlternativeSelectsNoLaterRule(t *testing.T) {
+func TestLostClaimOfAnAlternativeGrantsNoMore(t *testing.T) {
 	v, s := compileView(t, allFields, strings.Replace(eitherRule, "rows:", `when: "user.teams[0] == 'a'", rows:`, 1)+widerRule)
-	if g, ok := s.Grant(v, claims{"flag": true, "id": 1}); ok {
-		t.Errorf("rule %s applies", g.Rule())
+	if g, ok := s.Grant(v, claims{"flag": true, "id": 1}); ok && g.Matches([]byte(`{"id":2,"flag":true}`)) {
+		t.Errorf("rule %s grants the document of another user", g.Rule())
 	}
 }
 

@@ -23,18 +23,6 @@ func TestLostClaimNeverSelectsALaterRule(t *testing.T) {
 	}
 }
 
-func TestWhenWithoutAResult(t *testing.T) {
-	v, s := compileView(t, allFields, `{rule: guest, when: "'guest' in user.app.roles", rows: {text: user.app.teams}, fields: [id]}`+widerRule)
-	for _, c := range []struct {
-		app     claims
-		skipped bool
-	}{{claims{}, true}, {claims{"roles": nil}, true}, {claims{"roles": "guest", "teams": "a"}, false}} {
-		if _, ok := s.Grant(v, claims{"app": c.app}); ok != c.skipped {
-			t.Errorf("%v: %s", c.app, explained(s, v, claims{"app": c.app}))
-		}
-	}
-}
-
 func TestConditionsBelowOneListGrantNothing(t *testing.T) {
 	document := []byte(`{"id":1,"a":[{"id":1,"text":"x","a":{"id":1,"text":"x"}},{"id":2,"text":"y","a":{"id":2,"text":"y"}}]}`)
 	for rows, want := range map[string]bool{"a.id: 1, a.text: user.v": false, "a.a.id: 1, a.a.text: user.v": false, "a.id: 1, a.a.text: user.v": false, "id: 1, a.text: user.v": true} {

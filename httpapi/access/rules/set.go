@@ -1,7 +1,8 @@
 // Package rules applies the access section of a view to the claims of an end user.
 //
 // The first rule whose when is true yields a Grant: conditions that select documents, and the fields that are visible
-// in them. A condition without a value selects none. Without such a rule the user reads nothing.
+// in them. A condition without a value selects none. Without such a rule the user reads nothing. An earlier rule whose
+// when has no result might be the user's, so the grant has only what that rule grants, too.
 //
 // Package views reads and checks the section. The callers pass every document through Grant.Matches and Grant.Project.
 //
@@ -88,42 +89,81 @@ func (s *Set) Grant(served *views.View, claims map[string]any) (*Grant, bool) {
 }
 
 // Explain is like Grant, but calls skipped for each earlier rule, with the reason. It returns nil if no rule applies.
-// A reason that wraps ErrUndecided is the last one.
 func (s *Set) Explain(served *views.View, claims map[string]any, skipped func(rule string, reason error)) *Grant {
 	if s == nil {
 		return nil
 	}
+	var limits []*rule
 	for i := range s.rules {
-		g, reason := s.rules[i].apply(served, claims)
-		if reason == nil {
-			return g
-		}
-		skipped(s.rules[i].Name, reason)
-		if errors.Is(reason, ErrUndecided) {
-			break
+		r := &s.rules[i]
+		switch reason := r.checkWhen(claims); {
+		case !r.hasRows():
+			skipped(r.Name, errNoRows)
+			return nil
+		case errors.Is(reason, errFalse):
+			skipped(r.Name, reason)
+		case reason != nil:
+			skipped(r.Name, fmt.Errorf("%w, so %w", reason, ErrUndecided))
+			limits = append(limits, r)
+		case r.GrantsNothing():
+			return r.grant(served, claims)
+		default:
+			for _, limit := range limits {
+				if r = r.within(limit); len(r.any) > alternativesMax || !r.AllFields && len(r.Fields) == 0 {
+					skipped(r.Name, fmt.Errorf("it cannot be limited to what rule %s grants", limit.Name))
+					return nil
+				}
+			}
+			return r.grant(served, claims)
 		}
 	}
 	return nil
 }
 
-// ErrUndecided means that it is not known whether a rule is for the user. A later rule might grant more, so none applies.
-var ErrUndecided = errors.New("no later rule is tried")
+// alternativesMax bounds the alternatives of a rule within others.
+const alternativesMax = 64
+
+// ErrUndecided means that it is not known whether a rule is for the user.
+var ErrUndecided = errors.New("it limits the later rules")
 
 var (
-	errAbsent  = errors.New("is absent")
 	errFalse   = errors.New("when is false")
 	errNotBool = errors.New("when is neither true nor false")
 	errNoRows  = errors.New("it has no rows")
 )
 
-// apply returns the grant of a rule, or the reason why the rule does not apply.
-func (r *rule) apply(served *views.View, claims map[string]any) (*Grant, error) {
-	if err := r.checkWhen(served, claims); err != nil {
-		return nil, err
+// within returns the rule without the documents, fields and history that another rule does not grant.
+func (r rule) within(limit *rule) *rule {
+	r.History = r.History && limit.History
+	if !limit.AllFields {
+		r.AllFields, r.Fields = false, slices.DeleteFunc(slices.Concat(r.Fields, limit.Fields), func(path string) bool {
+			return !r.visible.covers(path) || !limit.visible.covers(path)
+		})
+		r.visible = newPathTree(false, r.Fields)
 	}
-	if !r.hasRows() {
-		return nil, undecided(errNoRows)
+	r.rows, r.alternatives = joined(r.rows, limit.rows), slices.Concat(r.alternatives, limit.alternatives)
+	if own := r.any; len(own) == 0 {
+		r.any = limit.any
+	} else if len(limit.any) > 0 {
+		r.any = nil
+		for _, rows := range own {
+			for _, others := range limit.any {
+				r.any = append(r.any, joined(rows, others))
+			}
+		}
 	}
+	return &r
+}
+
+// joined returns the comparisons of a, and those of b that a lacks.
+func joined(a, b []comparison) []comparison {
+	return slices.Concat(a, slices.DeleteFunc(slices.Clone(b), func(c comparison) bool {
+		return slices.ContainsFunc(a, func(own comparison) bool { return own.field == c.field && own.source == c.source })
+	}))
+}
+
+// grant returns what the rule grants to the claims.
+func (r *rule) grant(served *views.View, claims map[string]any) *Grant {
 	g := &Grant{rule: r}
 	for _, rows := range r.alternatives {
 		if list := served.SharedList(rows); list != "" {
@@ -134,7 +174,7 @@ func (r *rule) apply(served *views.View, claims map[string]any) (*Grant, error) 
 	if len(r.any) > 0 {
 		g.addAlternatives(served, claims)
 	}
-	return g, nil
+	return g
 }
 
 // hasRows reports whether the rule states its documents. Each rule of views.Parse does.
@@ -185,40 +225,23 @@ func (g *Grant) addAlternatives(served *views.View, claims map[string]any) {
 	}
 }
 
-// checkWhen returns nil if when is true. An absent or null claim counts as false, because many tokens omit the roles
-// that a user lacks. That is not so if rows lack the same claim: its loss must not lead to a later rule.
-func (r *rule) checkWhen(served *views.View, claims map[string]any) error {
+// checkWhen returns nil if when is true, errFalse if it is false, and otherwise why it has no result.
+func (r *rule) checkWhen(claims map[string]any) error {
 	if r.when == nil {
 		return nil
 	}
-	holds, err := r.when.eval(claims)
-	switch {
-	case holds == types.True:
-		return nil
+	switch holds, err := r.when.eval(claims); {
+	case err != nil || holds == types.True:
+		return err
 	case holds == types.False:
 		return errFalse
-	case err == nil:
-		err = errNotBool
 	}
-	if holds != types.NullValue && !errors.Is(err, errAbsent) {
-		return undecided(err)
-	}
-	for _, e := range slices.Concat(r.rows, slices.Concat(r.any...)) {
-		if len(expr.CommonPaths(e.claims, r.when.claims)) == 0 {
-			continue
-		}
-		c := newCondition(served, e.field)
-		if err := e.fill(&c, served, claims); err != nil {
-			return undecided(err)
-		}
-	}
-	return err
+	return errNotBool
 }
-
-func undecided(reason error) error { return fmt.Errorf("%w, so %w", reason, ErrUndecided) }
 
 // expression is CEL over user.
 type expression struct {
+	source  string
 	text    string // on one line
 	program *expr.Program
 	claims  []string // the paths that it reads
@@ -226,7 +249,7 @@ type expression struct {
 }
 
 func compile(text string) *expression {
-	e := &expression{text: strings.Join(strings.Fields(text), " ")}
+	e := &expression{source: text, text: strings.Join(strings.Fields(text), " ")}
 	var problems []expr.Problem
 	if e.program, problems = expr.CompileRule(text); e.program == nil {
 		e.err = fmt.Errorf("%s is not valid: %v", e.text, problems)
@@ -240,6 +263,9 @@ func (e *expression) eval(claims map[string]any) (ref.Val, error) {
 		return nil, e.err
 	}
 	result, err := e.program.Eval(expr.Claims(claims))
+	if name := result.Undecided(err); name != "" {
+		return nil, fmt.Errorf("%s is missing or has another type", name)
+	}
 	if err == nil {
 		return result.Value, nil
 	}
@@ -248,9 +274,9 @@ func (e *expression) eval(claims map[string]any) (ref.Val, error) {
 	}
 	_, name, _ := strings.Cut(err.Error(), ": ")
 	if strings.Contains(e.text, "user."+name) {
-		return nil, fmt.Errorf("user.%s %w", name, errAbsent)
+		return nil, fmt.Errorf("user.%s is absent", name)
 	}
-	return nil, fmt.Errorf("%s in %s %w", name, e.text, errAbsent)
+	return nil, fmt.Errorf("%s in %s is absent", name, e.text)
 }
 
 // fill sets the values of a condition, or returns the reason why it has none.

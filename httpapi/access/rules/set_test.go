@@ -76,19 +76,18 @@ func TestFirstRuleApplies(t *testing.T) {
   {rule: manager, when: "'manager' in user.roles", rows: {text: user.tenant}, fields: all},
   {rule: member, rows: {text: user.tenant, texts: user.id}, fields: [id]}`)
 	for want, user := range map[string]claims{
-		`manager ["t"]`:                                     {"roles": []any{"manager"}, "tenant": "t", "id": "u"},
-		`when is false; member ["t"] ["u"]`:                 {"roles": []any{"clerk"}, "tenant": "t", "id": "u"},
-		`user.roles is absent; member ["t"] ["u"]`:          {"tenant": "t", "id": "u"},
-		`when is neither true nor false; user.id is absent`: {"roles": nil, "tenant": "t"},
-		`user.tenant is absent`:                             {"roles": []any{"manager"}, "id": "u"},
-		`user.roles is absent; user.tenant is absent`:       nil,
-		`'manager' in user.roles has failed: no such overload, so no later rule is tried`: {"roles": "manager"},
+		`manager ["t"]`:                     {"roles": []any{"manager"}, "tenant": "t", "id": "u"},
+		`when is false; member ["t"] ["u"]`: {"roles": []any{"clerk"}, "tenant": "t", "id": "u"},
+		`user.roles is absent, so it limits the later rules; member ["t"] ["u"]`:                     {"tenant": "t", "id": "u"},
+		`user.roles is missing or has another type, so it limits the later rules; user.id is absent`: {"roles": nil, "tenant": "t"},
+		`user.tenant is absent`: {"roles": []any{"manager"}, "id": "u"},
+		`'manager' in user.roles has failed: no such overload, so it limits the later rules; user.tenant is absent`: {"roles": "manager"},
 	} {
 		got := explained(s, v, user)
 		if got != want {
 			t.Errorf("%v: %s, want %s", user, got, want)
 		}
-		if g, ok := s.Grant(v, user); ok == strings.HasSuffix(got, "tried") || ok != (g != nil) {
+		if g, ok := s.Grant(v, user); !ok || g == nil {
 			t.Errorf("%v: Grant returns %v, %t", user, g, ok)
 		}
 	}
