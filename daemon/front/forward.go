@@ -26,7 +26,7 @@ const (
 
 // forwardedHeaders are the headers of a client that the API reads. The others stay behind, except for the
 // credential. Some of them would also make the transport repeat a write.
-var forwardedHeaders = []string{"Accept", "Content-Type", "If-None-Match", "Last-Event-Id", "Traceparent", "Tracestate"}
+var forwardedHeaders = []string{"Accept", "Content-Type", "If-None-Match", "Last-Event-Id", "Traceparent", "Tracestate", route.EndUserHeader}
 
 // localHeaders are the headers of an answer that belong to one connection, or that the port sets.
 var localHeaders = []string{"Connection", "Date", "Keep-Alive", "Transfer-Encoding", "Vary"}

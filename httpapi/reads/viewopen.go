@@ -71,6 +71,8 @@ func (s *Views) open(ctx context.Context, name string) (*viewReader, error) {
 		return s.openRestricted(ctx, p, name)
 	case !p.Has(access.Read.Of(name)):
 		return nil, route.NewProblem(route.CodeMissingScope, "the key lacks the scope %q", access.Read.Of(name))
+	case ctx.Value(endUserKey{}) != nil && s.cfg.PolicyOf(name).Set() != nil:
+		return nil, route.NewProblem(route.CodeClaimsRequired, "view %s has access rules, and the request is for an end user; send that user's claims", name)
 	case !s.cfg.Authenticates() && s.cfg.RulesNeedCredential && s.cfg.PolicyOf(name).Set() != nil:
 		return nil, route.NewProblem(route.CodeViewWithheld, "view %s has access rules, and the API needs no credential; add the section access, and restart the daemon", name)
 	}
@@ -136,13 +138,18 @@ func (s *Views) caller(ctx context.Context) (*access.Principal, error) {
 }
 
 // keepPrivate is the middleware of the operations that restricted callers may use. It keeps caches from giving their
-// answers to anyone else, or after the permission has ended. The gate adds Vary.
+// answers to anyone else, or after the permission has ended. The gate adds Vary. It also records
+// route.EndUserHeader.
 func keepPrivate(ctx huma.Context, next func(huma.Context)) {
 	if p := access.FromContext(ctx.Context()); p != nil && p.Restricted() {
 		ctx.SetHeader("Cache-Control", "private, no-cache")
+	} else if ctx.Header(route.EndUserHeader) != "" {
+		ctx = huma.WithValue(ctx, endUserKey{}, true)
 	}
 	next(ctx)
 }
+
+type endUserKey struct{}
 
 // Readable returns a view if the caller may read it. It returns no documents. Its error is a Problem.
 func (s *Views) Readable(ctx context.Context, name string) (*View, error) {

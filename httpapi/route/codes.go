@@ -43,6 +43,7 @@ var (
 
 // The specific codes.
 var (
+	CodeClaimsRequired        = newCode("claims_required", http.StatusForbidden)
 	CodeMissingScope          = newCode("missing_scope", http.StatusForbidden)
 	codeOriginNotAllowed      = newCode("origin_not_allowed", http.StatusForbidden)
 	CodeDocumentNotFound      = newCode("document_not_found", http.StatusNotFound)

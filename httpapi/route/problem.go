@@ -35,6 +35,9 @@ type Problem struct {
 // NotRunHeader marks the answer to a request that a node of a cluster may send again.
 const NotRunHeader = "Lanternist-Not-Run"
 
+// EndUserHeader marks a read whose answer goes to an end user. A view with access rules then needs claims.
+const EndUserHeader = "Lanternist-End-User"
+
 // The values of NotRunHeader.
 const (
 	NotRun      = "true"

@@ -39,8 +39,8 @@ func TestDjango(t *testing.T) {
 				"API_TOKEN=" + strings.Repeat("a1", 32), "JWT_SECRET=" + strings.Repeat("b2", 32),
 			}
 			run(t, app, env, python, "-m", "django", "makemigrations")
-			if out := run(t, app, env, "sh", "-c", `"$0" -m django test shop 2>&1`, python); !strings.Contains(out, "Ran 11 tests") {
-				t.Errorf("want 11 tests:\n%s", out)
+			if out := run(t, app, env, "sh", "-c", `"$0" -m django test shop 2>&1`, python); !strings.Contains(out, "Ran 12 tests") {
+				t.Errorf("want 12 tests:\n%s", out)
 			}
 			run(t, app, env, python, "-m", "django", "migrate")
 			run(t, app, env, "lanternist", "dev", "--", python, "-m", "unittest", "test_servers")

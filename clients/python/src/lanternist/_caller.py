@@ -97,6 +97,8 @@ class Caller:
     tokens: Tokens
     live: bool = False  # an exception of the token function becomes a TokenFunctionError
     zone: Callable[[], str] | None = None  # returns the time zone of a search that names none
+    # Marks the requests as an end user's, and returns the exception for a view whose rules the credential would bypass.
+    claims_required: Callable[[], Exception] | None = None
 
     @classmethod
     def new(cls, settings: Settings, transport: Transport, credential: AsyncCredential) -> Caller:
@@ -184,6 +186,8 @@ class Caller:
                     raise network_error(error) from error
                 reconnected = True
                 continue
+            if self.claims_required and response.is_error and response_error(response).code == "claims_required":
+                raise self.claims_required()
             if response.status_code == 401 and not renewed:
                 refused, credential, renewed = credential, await self._credential(refresh=True), True
                 if credential != refused:
@@ -234,6 +238,8 @@ class Caller:
         request.headers.pop("Authorization", None)  # that of a shared pool is not this session's
         if credential is not None:
             request.headers["Authorization"] = "Bearer " + credential
+        if self.claims_required:
+            request.headers["Lanternist-End-User"] = "true"
         return request
 
 

@@ -6,6 +6,7 @@ from dataclasses import replace
 from functools import cache
 from typing import Any
 
+from django.core.exceptions import ImproperlyConfigured
 from django.core.serializers.json import DjangoJSONEncoder
 from django.http import HttpRequest
 from django.utils.module_loading import import_string
@@ -40,11 +41,19 @@ def application() -> Session:
     return _session(settings, settings.token, of_request.get() or AllCommits())
 
 
+def _claims_required() -> Exception:
+    return ImproperlyConfigured(
+        "the view has access rules, so request.lanternist needs CLAIMS in LANTERNIST; "
+        "to read without the rules, use lanternist.django.application()"
+    )
+
+
 def of_user(request: HttpRequest, writes: Writes) -> Session:
-    """Return the session of a request. With CLAIMS, it never has the credential of the application."""
+    """Return the session of a request. Without CLAIMS, it reads with TOKEN, and only views without access rules."""
     settings = current()
     if settings.claims is None:
-        return _session(settings, settings.token, writes)
+        session = _session(settings, settings.token, writes)
+        return Session(replace(session._caller, claims_required=_claims_required), session._pool)
     import jwt  # the fixtures for pytest work without it
 
     claims_of: Callable[[HttpRequest], Mapping[str, Any]] = import_string(settings.claims)

@@ -4,6 +4,7 @@ from unittest.mock import patch
 
 import django.test
 import httpx
+from django.conf import settings
 from django.contrib.auth.models import User
 from django.core.exceptions import ImproperlyConfigured
 from django.core.paginator import Paginator
@@ -40,6 +41,13 @@ class SearchTest(TestCase):
         Product.objects.create(name="Other", seller=seller.pk + 1, published=False)
         self.client.force_login(seller)
         self.assertEqual([p.name for p in self.client.get("/products/").context["product_list"]], ["Own"])
+
+    def test_a_request_without_claims_bypasses_no_rule(self) -> None:
+        Product.objects.create(name="Draft", published=False)
+        with self.settings(LANTERNIST={"TOKEN": settings.LANTERNIST["TOKEN"], "WAIT": 10}):
+            with self.assertRaisesRegex(ImproperlyConfigured, r"application\(\)"), self.assertLogs("django.request"):
+                self.client.get("/products/")
+            self.assertEqual(application().view("products").search()["total"], 1)
 
     def test_failed_reads_are_no_server_errors(self) -> None:
         with self.assertLogs("django.request", "WARNING"):
