@@ -29,7 +29,7 @@ func TestEachCallerHasItsPartOfTheSearches(t *testing.T) {
 	share := query.NewShare(6)
 	var hold func(context.Context) int // starts searches until one would wait, and counts them
 	hold = func(ctx context.Context) (running int) {
-		_ = share.Run(ctx, func() error { running = 1 + hold(ctx); return nil })
+		_ = share.Run(ctx, func(context.Context) error { running = 1 + hold(ctx); return nil })
 		return running
 	}
 	contextOf := func(caller string) context.Context {
@@ -42,7 +42,7 @@ func TestEachCallerHasItsPartOfTheSearches(t *testing.T) {
 	if got := hold(limited); got != 2 {
 		t.Errorf("an end user with 16 requests runs %d searches at once, want 2", got)
 	}
-	must(t, share.Run(reader, func() error {
+	must(t, share.Run(reader, func(context.Context) error {
 		if got := hold(admin); got != 5 {
 			t.Errorf("a key runs %d searches beside one of another key, want 5", got)
 		}

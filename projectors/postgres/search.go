@@ -53,7 +53,7 @@ const layoutAgeMax = 5 * time.Second
 // Search returns a page of the documents that match a query.
 func (d Searcher) Search(ctx context.Context, asked query.Query) (result *query.Result, err error) {
 	c := d.store.client
-	err = c.searches.Run(ctx, func() error {
+	err = c.searches.Run(ctx, func(ctx context.Context) error {
 		return c.cfg.Circuit.Search(ctx, c.Ping, func() (err error) {
 			result, err = d.search(ctx, asked)
 			return err

@@ -19,7 +19,7 @@ import (
 // Search answers a query from the live generation. Errors wrap ErrBadQuery, ErrCursorExpired, ErrNotReady or ErrNotPrepared
 // where these apply; others are classified like those of writes, or are a *sink.OpenError.
 func (s *Store) Search(ctx context.Context, q query.Query) (result *query.Result, err error) {
-	search := func() error {
+	search := func(ctx context.Context) error {
 		result, err = s.find(ctx, q)
 		// The engine may refuse the levels of a few values, if they span more years than fewValues expects.
 		tooMany := errors.Is(err, query.ErrTooManyGroups) && q.Grouping != nil && len(q.Grouping.Keys) > 1 && q.Cursor == ""
@@ -30,7 +30,9 @@ func (s *Store) Search(ctx context.Context, q query.Query) (result *query.Result
 		}
 		return err
 	}
-	err = s.client.searches.Run(ctx, func() error { return s.client.cfg.Circuit.Search(ctx, s.client.Ping, search) })
+	err = s.client.searches.Run(ctx, func(ctx context.Context) error {
+		return s.client.cfg.Circuit.Search(ctx, s.client.Ping, func() error { return search(ctx) })
+	})
 	return result, err
 }
 

@@ -15,7 +15,7 @@ func TestSearchWaitsForThePartOfItsCaller(t *testing.T) {
 	ann := query.WithCaller(t.Context(), query.Caller{Name: "ann", Searches: 1})
 	refused := query.Query{Cursor: "not a cursor"} // is answered without the server
 	var waiting sync.WaitGroup
-	err := s.client.searches.Run(ann, func() error {
+	err := s.client.searches.Run(ann, func(context.Context) error {
 		ctx, leave := context.WithCancel(ann)
 		defer waiting.Wait()
 		defer leave()

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 )
 
 func TestShareBoundsAllSearchesAndThoseOfOneCaller(t *testing.T) {
@@ -18,7 +19,7 @@ func TestShareBoundsAllSearchesAndThoseOfOneCaller(t *testing.T) {
 		flood := func(c Caller, want map[string]int) {
 			for range 200 {
 				go func() {
-					err := share.Run(WithCaller(ctx, c), func() error {
+					err := share.Run(WithCaller(ctx, c), func(context.Context) error {
 						mu.Lock()
 						running[c.Name]++
 						mu.Unlock()
@@ -50,5 +51,39 @@ func TestShareBoundsAllSearchesAndThoseOfOneCaller(t *testing.T) {
 		defer cancel()
 		flood(Caller{Name: "ann", Searches: 2}, map[string]int{"ann": 2})
 		flood(Caller{Name: "bob", Searches: 2}, map[string]int{"ann": 2, "bob": 2})
+	})
+}
+
+func TestLongSearchesLeavePlacesToShortOnes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		share, finish := NewShare(6), make(chan struct{})
+		var long sync.WaitGroup
+		for _, name := range []string{"ann", "ann", "bob", "bob", "cy", "cy"} {
+			long.Go(func() {
+				err := share.Run(WithCaller(t.Context(), Caller{Name: name, Searches: 2}), func(ctx context.Context) error {
+					select {
+					case <-finish:
+						return nil
+					case <-ctx.Done():
+						return ctx.Err()
+					}
+				})
+				if err != nil {
+					t.Errorf("a long search of %s ends with %v", name, err)
+				}
+			})
+		}
+		synctest.Wait()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if err := share.Run(ctx, func(context.Context) error { return nil }); err != nil {
+			t.Errorf("a short search ends with %v", err)
+		}
+		close(finish)
+		long.Wait()
+		synctest.Wait()
+		if !share.all.TryAcquire(6) || !share.long.TryAcquire(4) {
+			t.Error("a place is still taken")
+		}
 	})
 }
