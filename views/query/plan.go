@@ -124,7 +124,8 @@ func (c *Catalog) planVisible(q Query) (*Plan, error) {
 	}
 	limit(&p.Query.FacetSize, "facet size", facetSizeDefault, 1, FacetSizeMax)
 	problems = slices.Concat(problems, p.planWindow(), p.planWords(), p.planBoost())
-	if len(Leaves(q.Filters...)) > FiltersMax || len(q.Sort) > sortsMax || len(q.Facets) > facetsMax {
+	written := slices.DeleteFunc(Leaves(q.Filters...), func(f Filter) bool { return f.Field == IDField }) // without that of pin
+	if len(written) > FiltersMax || len(q.Sort) > sortsMax || len(q.Facets) > facetsMax {
 		add("at most %d filters, %d sort fields and %d facets are used", FiltersMax, sortsMax, facetsMax)
 		return nil, refusal() // each of thousands of names could add a problem
 	}

@@ -45,3 +45,13 @@ func TestTooManyFieldsAreOneProblem(t *testing.T) {
 		}
 	}
 }
+
+func TestPinIsNoneOfTheFilters(t *testing.T) {
+	c := CatalogOf([]FieldType{{Path: "status", Type: "keyword"}})
+	filters := slices.Repeat([]Filter{{Field: "status", Values: []string{"paid"}}}, FiltersMax)
+	for field, refused := range map[string]bool{IDField: false, "status": true} {
+		if _, err := c.Plan(Query{Filters: append(filters, Filter{Field: field, Values: []string{"1"}})}); (err != nil) != refused {
+			t.Errorf("one more filter on %s: %v", field, err)
+		}
+	}
+}

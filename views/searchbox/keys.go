@@ -10,8 +10,8 @@ import (
 
 // countKeys adds a facet for each key that the answer lists in a facet such as attrs.*, and for each key in the filters.
 func (b *Box) countKeys(ctx context.Context, r Request, answer *Answer) error {
-	for _, keys := range answer.Facets {
-		if !keys.Keys {
+	for i, keys := range answer.Facets {
+		if !keys.Keys || slices.ContainsFunc(answer.Facets[:i], func(f query.Facet) bool { return f.Field == keys.Field }) {
 			continue
 		}
 		each := r.counting()
