@@ -11,20 +11,42 @@ import (
 	"github.com/lanternist/lanternist/views/query"
 )
 
-// keepMatching implements query.Query.OnlyMatching. It sends the elements of the hits back to the server, because _packed
-// does not have their positions, and the rows may have changed.
+// keepMatching implements query.Query.OnlyMatching.
 func (q *request) keepMatching(ctx context.Context, c *Client, r *record, hits []query.Hit) error {
-	braces := q.plan.Selection(q.query.OnlyMatching)
-	if braces == nil || len(hits) == 0 {
+	matching := q.plan.Matching()
+	if len(matching) == 0 || len(hits) == 0 {
 		return nil
 	}
+	sets := make([][][]int, len(hits))
+	for _, braces := range matching {
+		positions, err := q.matchingPositions(ctx, c, r, braces, hits)
+		if err != nil {
+			return err
+		}
+		for i := range positions {
+			sets[i] = append(sets[i], positions[i])
+		}
+	}
+	for i := range hits {
+		hits[i].KeepElements(q.query.OnlyMatching, sets[i])
+	}
+	return nil
+}
+
+// matchingPositions returns for each hit the positions of the outer elements in which braces are met. It sends the
+// elements back to the server, because _packed does not have their positions, and the rows may have changed.
+func (q *request) matchingPositions(ctx context.Context, c *Client, r *record, braces query.PlannedFilter, hits []query.Hit) ([][]int, error) {
 	e, lists := newExtractor(r), make([][]any, len(hits))
 	e.words, e.fieldWords = nil, nil
 	for i, hit := range hits {
 		lists[i] = []any{}
+		position := 0
 		s := scanner{json: jsonscan.New(hit.Source), found: e.add, whole: e.addWhole, element: func(nest string) {
 			if nest == braces.Field {
-				lists[i] = append(lists[i], e.row.packed.open[nest].members())
+				lists[i] = append(lists[i], []any{position, e.row.packed.open[nest].members()})
+			}
+			if nest == q.query.OnlyMatching {
+				position++
 			}
 			delete(e.row.packed.open, nest)
 		}}
@@ -32,19 +54,15 @@ func (q *request) keepMatching(ctx context.Context, c *Client, r *record, hits [
 	}
 	all, err := json.Marshal(lists)
 	if err != nil {
-		return fmt.Errorf("encode elements: %w", err)
+		return nil, fmt.Errorf("encode elements: %w", err)
 	}
 	var st statement
-	holds, err := new(r.conditionOf(*braces)).inElement(&st, r, "n.v")
+	holds, err := new(r.conditionOf(braces)).inElement(&st, r, "(n.v -> 1)")
 	if err != nil {
-		return err
+		return nil, err
 	}
-	sql := fmt.Sprintf(`SELECT ARRAY(SELECT n.i - 1 FROM pg_catalog.jsonb_array_elements(h.v) WITH ORDINALITY AS n(v, i) WHERE %s)
+	sql := fmt.Sprintf(`SELECT ARRAY(SELECT (n.v ->> 0)::int FROM pg_catalog.jsonb_array_elements(h.v) AS n(v) WHERE %s)
 FROM pg_catalog.jsonb_array_elements(%s) WITH ORDINALITY AS h(v, i) ORDER BY h.i`, holds, st.typed(string(all), "jsonb"))
 	rows, _ := c.pool.Query(ctx, sql, st.args...) // CollectRows returns the error
-	kept, err := pgx.CollectRows(rows, pgx.RowTo[[]int])
-	for i, positions := range kept {
-		hits[i].KeepElements(braces.Field, positions)
-	}
-	return err
+	return pgx.CollectRows(rows, pgx.RowTo[[]int])
 }

@@ -32,10 +32,7 @@ func (s *Store) plan(q query.Query) (*plan, error) {
 func (p *plan) queryBody(c *query.Catalog) object {
 	boolean := object{}
 	if filters, not := p.filterClauses(); len(filters)+len(not) > 0 {
-		if clause := p.matchingClause(); clause != nil {
-			filters = append(filters, clause)
-		}
-		boolean["filter"] = filters
+		boolean["filter"] = append(filters, p.matchingClauses()...)
 		boolean["must_not"] = not
 	}
 	switch {

@@ -34,43 +34,46 @@ func (p *plan) ofElements(list, name string, aggs object) object {
 // matchingMax is how many matching elements of a hit the server returns: the default of index.max_inner_result_window.
 const matchingMax = 100
 
-// innerHits has the positions of the elements that matchingClause has found in a hit.
-type innerHits struct {
-	Matching struct {
-		Hits struct {
-			Total total
-			Hits  []struct {
-				Nested struct{ Offset int } `json:"_nested"`
+// innerHits has the elements that matchingClauses have found in a hit, by their list. Offset is that in the outermost list.
+type innerHits map[string]struct {
+	Hits struct {
+		Total total
+		Hits  []struct {
+			Nested struct{ Offset int } `json:"_nested"`
+		}
+	}
+}
+
+// matchingClauses returns the filters that find the elements for query.Query.OnlyMatching. Every match meets them.
+func (p *plan) matchingClauses() (clauses []object) {
+	if p.Query.NoHits || p.Query.Nearest != nil || p.Query.Step() == typed.AnyWord {
+		return nil
+	}
+	for _, braces := range p.Matching() {
+		inner := object{"name": braces.Field, "size": matchingMax, "_source": false}
+		clauses = append(clauses, object{"nested": object{"path": braces.Field, "query": groupClause(&braces, true), "inner_hits": inner}})
+	}
+	return clauses
+}
+
+// keepMatching removes the elements that matchingClauses have not found from the hits of the answer.
+func (a *searchAnswer) keepMatching(p *plan, hits []query.Hit) error {
+	if p.matchingClauses() == nil {
+		return nil
+	}
+	matching := p.Matching()
+	for i := range hits {
+		sets := make([][]int, len(matching))
+		for n, braces := range matching {
+			found := a.Hits.Hits[i].Inner[braces.Field].Hits
+			if found.Total.Value > matchingMax {
+				return fmt.Errorf("%w: only_matching: Elasticsearch finds at most %d elements in a document; add a condition, or leave it out", query.ErrBadQuery, matchingMax)
+			}
+			for _, element := range found.Hits {
+				sets[n] = append(sets[n], element.Nested.Offset)
 			}
 		}
-	}
-}
-
-// matchingClause returns the filter that finds the elements for query.Query.OnlyMatching, or nil. Every match meets it.
-func (p *plan) matchingClause() object {
-	braces := p.Selection(p.Query.OnlyMatching)
-	if braces == nil || p.Query.NoHits || p.Query.Nearest != nil || p.Query.Step() == typed.AnyWord {
-		return nil
-	}
-	inner := object{"name": "matching", "size": matchingMax, "_source": false}
-	return object{"nested": object{"path": braces.Field, "query": groupClause(braces, true), "inner_hits": inner}}
-}
-
-// keepMatching removes the elements that matchingClause has not found from the hits of the answer.
-func (a *searchAnswer) keepMatching(p *plan, hits []query.Hit) error {
-	if p.matchingClause() == nil {
-		return nil
-	}
-	for i := range hits {
-		found := a.Hits.Hits[i].Inner.Matching.Hits
-		if found.Total.Value > matchingMax {
-			return fmt.Errorf("%w: only_matching: Elasticsearch finds at most %d elements in a document; add a condition, or leave it out", query.ErrBadQuery, matchingMax)
-		}
-		var positions []int
-		for _, element := range found.Hits {
-			positions = append(positions, element.Nested.Offset)
-		}
-		hits[i].KeepElements(p.Query.OnlyMatching, positions)
+		hits[i].KeepElements(p.Query.OnlyMatching, sets)
 	}
 	return nil
 }
@@ -105,7 +108,7 @@ func (p *plan) bySelected(f *query.Field, order object) object {
 
 // checkNestedKeys refuses a query that needs the keys of single elements of a nested list. Keys belong to the document.
 func (p *plan) checkNestedKeys() error {
-	conditions, read := p.Conditions(), slices.Concat(p.Facets, p.Stats, p.Ranges, p.Grouping.Fields(), []*query.Field{{Nesting: query.Nesting{Nest: p.Query.OnlyMatching}}})
+	conditions, read := append(p.Conditions(), p.Matching()...), slices.Concat(p.Facets, p.Stats, p.Ranges, p.Grouping.Fields())
 	for _, s := range p.Sorts {
 		if s.On == nil {
 			continue

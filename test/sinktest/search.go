@@ -41,6 +41,7 @@ func RunSearch(t *testing.T, open func(t *testing.T, view *views.View) Engine) {
 	t.Run("highlights", e.highlights)
 	t.Run("refused", e.refused)
 	t.Run("missing values", func(t *testing.T) { open(t, Shop(t)).missingLast(t) })
+	t.Run("inner lists", func(t *testing.T) { innerLists(t, open) })
 	t.Run("agreement", func(t *testing.T) { agreement(t, open) })
 }
 

@@ -85,6 +85,21 @@ func (p *Plan) Selection(list string) *PlannedFilter {
 	return &braces
 }
 
+// Matching returns the Selection of the list of Query.OnlyMatching, and of each nested list inside it. An element stays
+// if it meets the first, and has an element that meets each of the others.
+func (p *Plan) Matching() (all []PlannedFilter) {
+	for _, f := range PlannedLeaves(p.Filters...) {
+		list := f.On.Nest
+		if !strings.HasPrefix(list+".", p.Query.OnlyMatching+".") || slices.ContainsFunc(all, func(b PlannedFilter) bool { return b.Field == list }) {
+			continue
+		}
+		if braces := p.Selection(list); braces != nil {
+			all = append(all, *braces)
+		}
+	}
+	return all
+}
+
 // checkOnlyMatching returns the problems of Query.OnlyMatching.
 func (p *Plan) checkOnlyMatching() []string {
 	list, known, inner := p.Query.OnlyMatching, false, false
@@ -100,8 +115,8 @@ func (p *Plan) checkOnlyMatching() []string {
 	return nil
 }
 
-// KeepElements removes the objects of a list from the document, except those at some positions.
-func (h *Hit) KeepElements(list string, positions []int) {
+// KeepElements removes the objects of a list from the document, except those whose position is in each of the sets.
+func (h *Hit) KeepElements(list string, sets [][]int) {
 	var cut []byte
 	copied, at := 0, 0
 	jsonscan.NewPaths([]string{list}).Members(h.Source, func(_ int, value []byte, end int) {
@@ -112,7 +127,7 @@ func (h *Hit) KeepElements(list string, positions []int) {
 		var kept [][]byte
 		for s.Enter(); s.More(); {
 			if element := s.Value(); element[0] == '{' {
-				if slices.Contains(positions, at) {
+				if !slices.ContainsFunc(sets, func(positions []int) bool { return !slices.Contains(positions, at) }) {
 					kept = append(kept, element)
 				}
 				at++

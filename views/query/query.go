@@ -53,7 +53,7 @@ type Query struct {
 	// Distinct names the fields whose different values are counted. With Grouping, they are counted in each group.
 	// They count as facets.
 	Distinct []string
-	// OnlyMatching names a nested list. The engine removes the elements that do not meet Plan.Selection from each hit.
+	// OnlyMatching names a nested list. The engine removes the elements that do not meet Plan.Matching from each hit.
 	// Default: none.
 	OnlyMatching string
 	// Ranges count the matching documents between bounds. They count as facets.
