@@ -59,7 +59,7 @@ fields:
 	taskSinks = "search: {}\ncache: {lookups: [status, [tenant, status]]}\n"
 	taskRules = `access:
   - {rule: manager, when: "user.role == 'manager'", rows: {tenant: user.tenant}, fields: all}
-  - {rule: member, when: "user.role == 'member'", rows: {tenant: user.tenant, members: user.id}, fields: [id, tenant, status, rank, note], history: true}
+  - {rule: member, when: has(user.id), rows: {tenant: user.tenant, members: user.id}, fields: [id, tenant, status, rank, note], history: true}
 `
 )
 
