@@ -70,6 +70,9 @@ func describe(ctx context.Context, conn *pgx.Conn, cfg Config, tx *openTransacti
 		adopt(table, candidates[same])
 	} else {
 		deduce(table, candidates)
+		if now != nil && table.Width == 0 {
+			guessByPosition(table, candidates[0], candidates[1:])
+		}
 	}
 	table.Key = streamKey(rel, table, candidates)
 	if same >= 0 && (!newLabels || same == 0 && now != nil) {
@@ -210,6 +213,52 @@ func guessNumbers(table *row.Schema, candidates []*row.Schema) {
 			}
 		}
 	}
+}
+
+// guessByPosition sets the likely numbers of columns whose names no check has seen. now is the catalog's definition, and
+// known has the newest first. A column that the table had before its migrations, and still has, is in every definition
+// between them.
+func guessByPosition(table, now *row.Schema, known []*row.Schema) {
+	was := now
+	if at := slices.IndexFunc(known, func(s *row.Schema) bool { return s.Width > 0 && !sameShape(s, now) }); at >= 0 {
+		was = known[at]
+	}
+	// guess numbers a run of columns, if only one choice of numbers between low and high fits it.
+	guess := func(run []row.Column, low, high int16) bool {
+		var kept, possible []row.Column
+		for number := low + 1; number < high; number++ {
+			then, presence := was.Place(&row.Column{Number: number})
+			at, _ := now.Place(&row.Column{Number: number})
+			switch {
+			case at >= 0 && then >= 0:
+				kept, possible = append(kept, now.Columns[at]), append(possible, now.Columns[at])
+			case at >= 0:
+				possible = append(possible, now.Columns[at])
+			case presence != row.Dropped:
+				possible = append(possible, row.Column{}) // it fits no type, because it may be a replacement
+			}
+		}
+		for _, choice := range [][]row.Column{kept, possible} {
+			if slices.EqualFunc(run, choice, func(a, b row.Column) bool { return a.Type.OID == b.Type.OID }) {
+				for i := range run {
+					run[i].Likely, run[i].Missing = choice[i].Number, choice[i].Missing
+				}
+				return true
+			}
+		}
+		return false
+	}
+	if guess(table.Columns, 0, now.Width+1) { // the names do not count, because columns may have passed them on
+		return
+	}
+	from, low := 0, int16(0)
+	for i, c := range table.Columns {
+		if c.Likely != 0 {
+			guess(table.Columns[from:i], low, c.Likely)
+			from, low = i+1, c.Likely
+		}
+	}
+	guess(table.Columns[from:], low, now.Width+1)
 }
 
 // deducedWidth returns the width of a definition whose last column has the number last. Higher numbers count as dropped
