@@ -332,6 +332,7 @@ func (r *Reader) decodeData(ctx context.Context, b []byte, m *message) error {
 		return fmt.Errorf("%w: log data of %d bytes", ErrProtocol, len(b))
 	}
 	lsn, sent := binary.BigEndian.Uint64(b), int64(binary.BigEndian.Uint64(b[16:]))
+	r.sent.Store(sent)
 	broadcast.Raise(&r.received, lsn)
 	broadcast.Raise(&r.walEnd, binary.BigEndian.Uint64(b[8:]))
 	if r.streamed.takes(b[header:]) {
@@ -348,6 +349,7 @@ func (r *Reader) decodeKeepalive(b []byte) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrProtocol, err)
 	}
+	r.sent.Store(int64(binary.BigEndian.Uint64(b[8:])))
 	broadcast.Raise(&r.received, uint64(k.ServerWALEnd))
 	broadcast.Raise(&r.walEnd, uint64(k.ServerWALEnd))
 	r.keepalive.Store(&Keepalive{WALEnd: k.ServerWALEnd, Time: time.Now()})

@@ -29,6 +29,7 @@ type Reader struct {
 	connected  atomic.Bool
 	received   atomic.Uint64
 	walEnd     atomic.Uint64
+	sent       atomic.Int64 // the server's clock in its last message
 	reconnects atomic.Uint64
 	keepalive  atomic.Pointer[Keepalive]
 	behind     atomic.Pointer[behind]
@@ -70,6 +71,15 @@ func (s Stats) CurrentAt() time.Time {
 type Keepalive struct {
 	WALEnd pglogrepl.LSN
 	Time   time.Time
+}
+
+// SourceTime returns when the last received message was sent, by the source's clock. All positions that were received
+// are older. Before the first message, it returns this machine's time.
+func (r *Reader) SourceTime() time.Time {
+	if sent := r.sent.Load(); sent != 0 {
+		return microsToTime(sent)
+	}
+	return time.Now()
 }
 
 // NewReader makes a Reader; it does no I/O.

@@ -87,6 +87,7 @@ type Pump struct {
 func NewPump(cfg PumpConfig, reader *cdc.Reader, j *journal.Journal, m *mirror.Mirror, c control.Store, log *slog.Logger) *Pump {
 	p := &Pump{cfg: cfg, reader: reader, journal: j, mirror: m, control: c, log: log, stages: newStages(), turn: make(chan struct{}, 1)}
 	p.look, p.withheld, p.partial = func() {}, map[uint32]*withheld{}, map[uint32]bool{}
+	m.SetClock(reader.SourceTime)
 	p.SetCaptures(nil)
 	if cfg.Captures != nil {
 		p.SetCaptures(func(s *row.Schema) (bool, pglogrepl.LSN) { return cfg.Captures(s), 0 })

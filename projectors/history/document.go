@@ -61,10 +61,6 @@ func (s *Service) At(ctx context.Context, v *views.View, id string, moment asof.
 	return w.document(ctx, place)
 }
 
-// clockSlack allows for a difference between the source's clock and this machine's. A moment only counts as later than
-// a load if it is later by more than that.
-const clockSlack = time.Minute
-
 // document goes back to a place and returns the document there.
 func (w *walk) document(ctx context.Context, p place) (*Past, error) {
 	if p.offset != present {
@@ -89,7 +85,7 @@ func (w *walk) document(ctx context.Context, p place) (*Past, error) {
 			past.LSN = last.CommitLSN
 		}
 	}
-	if at, by := w.past.Loaded(); p.LSN == 0 && !by.IsZero() && p.Time.After(by.Add(clockSlack)) {
+	if at, by := w.past.Loaded(); p.LSN == 0 && !by.IsZero() && p.Time.After(by) {
 		past.LSN = max(past.LSN, at) // nothing was captured between the load and the moment
 	}
 	w.past.Before(past.LSN)

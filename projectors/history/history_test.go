@@ -127,3 +127,22 @@ func outline(p *history.Page) string {
 	}
 	return strings.Join(all, ", ")
 }
+
+// No transaction separates the load from the moments, so only the source's clock orders them.
+func TestTimesAroundTheFirstLoad(t *testing.T) {
+	db := devstack.Postgres(t)
+	db.Exec("CREATE TABLE authors (id int PRIMARY KEY, name text)", "CREATE TABLE notes (id int PRIMARY KEY, author_id int, body text)",
+		"INSERT INTO notes VALUES (1, NULL, 'old')")
+	before, _, err := (&world{db: db}).Now(t.Context())
+	check(t, err)
+	w := follow(t, db, noteView, "public.authors", "public.notes")
+	after, _, err := w.Now(t.Context())
+	check(t, err)
+	w.do("UPDATE notes SET body = 'new'")
+	if got := w.at("1", asof.Moment{Time: after}); !strings.Contains(got, `"old"`) {
+		t.Errorf("after the load: %s", got)
+	}
+	if _, err := w.At(t.Context(), w.view, "1", asof.Moment{Time: before}); !errors.Is(err, asof.ErrUnavailable) {
+		t.Errorf("before the load: %v", err)
+	}
+}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/jackc/pglogrepl"
@@ -133,7 +132,7 @@ func (m *Mirror) finishLoad(t *table, point pglogrepl.LSN, unindexed int) error 
 		return err
 	}
 	state := t.state
-	state.Complete, state.Unindexed, state.LoadedAt, state.LoadedBy = true, false, point, time.Now().UTC()
+	state.Complete, state.Unindexed, state.LoadedAt, state.LoadedBy = true, false, point, m.clock().UTC()
 	if err := m.shareLoad(t.oid, &state); err != nil {
 		return err
 	}

@@ -30,17 +30,24 @@ func (m *Mirror) ShareLoads(l Loads) {
 	m.loads = l
 }
 
+// SetClock sets the source's clock, from which a load takes its LoadedBy. Default: this machine's.
+func (m *Mirror) SetClock(now func() time.Time) {
+	m.writer.Lock()
+	defer m.writer.Unlock()
+	m.clock = now
+}
+
 // shareLoad calls Loads.Completing, and changes the state of a table that is a copy. The caller holds writer.
 func (m *Mirror) shareLoad(oid uint32, state *tableState) error {
 	if m.loads == nil {
 		return nil
 	}
 	at, by, err := m.loads.Completing(oid, state.LoadedAt, state.LoadedBy)
-	if err != nil || at == state.LoadedAt {
+	if state.LoadedBy = by; err != nil || at == state.LoadedAt {
 		return err
 	}
 	state.CopiedAt = state.LoadedAt
-	state.LoadedAt, state.LoadedBy, state.Ranges = at, by, slices.Clone(state.Ranges)
+	state.LoadedAt, state.Ranges = at, slices.Clone(state.Ranges)
 	for i := range state.Ranges {
 		state.Ranges[i].ConsistentPoint = at // Describe and Past read these
 	}

@@ -28,7 +28,7 @@ type LoadState struct {
 	// were composed at a progress with a lower LSN have rows of an earlier load, or none. No event describes the
 	// difference. A table that is a copy of another mirror's load has the values of that load: see Loads.
 	LoadedAt pglogrepl.LSN
-	// LoadedBy is when that load had ended. It is zero if that is not known.
+	// LoadedBy is a time of the source's clock between LoadedAt and the end of that load. It is zero if that is not known.
 	LoadedBy time.Time
 	// CopiedAt is the newest snapshot of a table that is a copy of another mirror's load, and otherwise 0.
 	CopiedAt pglogrepl.LSN

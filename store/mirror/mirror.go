@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 
@@ -51,7 +52,8 @@ type Mirror struct {
 	stored sync.Map // the arguments of SetStored, by OID
 	doubts sync.Map // Doubt by OID; written under writer
 
-	loads Loads // guarded by writer; nil if no other mirror has the same loads
+	loads Loads            // guarded by writer; nil if no other mirror has the same loads
+	clock func() time.Time // guarded by writer; see SetClock
 
 	scratchMu sync.Mutex
 	scratch   *Mirror // may be nil
@@ -78,7 +80,7 @@ func Open(cfg Config, schemas Schemas, log *slog.Logger) (*Mirror, error) {
 	}
 	m := &Mirror{
 		cfg: cfg, given: given, schemas: schemas, log: log, db: db, lock: lock, damage: damage,
-		tables: map[uint32]*table{}, ensuring: make(chan struct{}, 1),
+		tables: map[uint32]*table{}, ensuring: make(chan struct{}, 1), clock: time.Now,
 	}
 	m.summaries.queue.added = make(chan struct{}, 1)
 	if err := m.restore(); err != nil {

@@ -47,7 +47,7 @@ type tableState struct {
 	TruncatedAt pglogrepl.LSN `json:"truncated_at,omitempty"` // commit LSN of the last TRUNCATE while loading
 	Floor       pglogrepl.LSN `json:"floor,omitempty"`        // snapshots before it are too old: rows were dropped then
 	LoadedAt    pglogrepl.LSN `json:"loaded_at,omitempty"`    // the newest snapshot that it was loaded from, when Complete
-	LoadedBy    time.Time     `json:"loaded_by,omitzero"`     // when that load had ended, by this machine's clock
+	LoadedBy    time.Time     `json:"loaded_by,omitzero"`     // see LoadState
 	Failure     string        `json:"forsaken,omitempty"`     // why it is not followed any more, until it is dropped
 	CopiedAt    pglogrepl.LSN `json:"copied_at,omitempty"`    // see LoadState
 	Renamed     string        `json:"renamed,omitempty"`      // the first other name under which it was changed
