@@ -174,3 +174,26 @@ func TestInitCutsNoList(t *testing.T) {
 		t.Errorf("%v\n%s", err, text)
 	}
 }
+
+func TestInitWritesAUnionForInheritingTables(t *testing.T) {
+	db := devstack.Postgres(t)
+	t.Setenv("DATABASE_URL", db.URL())
+	db.Exec(`CREATE TABLE owners (id int PRIMARY KEY, name text);
+		CREATE TABLE pets (id int PRIMARY KEY, name text, owner_id int REFERENCES owners);
+		CREATE TABLE cats (PRIMARY KEY (id), size int, FOREIGN KEY (owner_id) REFERENCES owners) INHERITS (pets);
+		CREATE TABLE dogs (PRIMARY KEY (id), size text) INHERITS (pets);
+		CREATE SCHEMA old; CREATE TABLE old.dogs (PRIMARY KEY (id)) INHERITS (dogs);
+		CREATE TABLE visits (id int PRIMARY KEY, pet_id int REFERENCES pets);
+		CREATE TABLE logs (id int PRIMARY KEY); CREATE TABLE logs_1 () INHERITS (logs)`)
+	for _, flags := range [][]string{nil, {"--tables", "pets,visits"}, {"--views", "pets"}} {
+		got := runInit(t, t.TempDir(), flags...)
+		for _, table := range []string{"public.pets", "public.cats", "public.dogs", "old.dogs"} {
+			if !strings.Contains(got.views["pets"], "from: "+table) {
+				t.Errorf("%v: the view lacks %s:\n%s", flags, table, got.views["pets"])
+			}
+		}
+		if got.views["cats"] != "" || flags == nil && !strings.Contains(got.stdout, "public.logs: public.logs_1 inherits from it") {
+			t.Errorf("%v: init prints:\n%s", flags, got.stdout)
+		}
+	}
+}

@@ -51,6 +51,10 @@ func (c *initCmd) look(ctx context.Context) (*starterSource, error) {
 		return nil, err
 	}
 	tables, err := cdc.LoadCatalog(ctx, conn, patterns)
+	if heirs := otherHeirs(tables); len(heirs) > 0 {
+		patterns = append(patterns, heirs...)
+		tables, err = cdc.LoadCatalog(ctx, conn, patterns)
+	}
 	if err != nil {
 		return nil, badInput(fmt.Errorf("read tables: %w", err))
 	}
@@ -77,6 +81,25 @@ func (c *initCmd) look(ctx context.Context) (*starterSource, error) {
 		return nil, badInput(fmt.Errorf("no table that can be captured matches %s\n%s", strings.Join(patterns, ", "), strings.Join(slices.Concat(found.refused, found.leftOut), "\n")))
 	}
 	return found, nil
+}
+
+// otherHeirs returns the names of the tables that inherit from some tables, and are not among them.
+func otherHeirs(tables []*row.Schema) (names []string) {
+	oids := oidsOf(tables)
+	for _, s := range tables {
+		for _, heir := range s.HeirsExcept(oids) {
+			schema, name, _ := strings.Cut(heir, ".")
+			names = append(names, namePart(schema)+"."+namePart(name))
+		}
+	}
+	return names
+}
+
+func oidsOf(tables []*row.Schema) (oids []uint32) {
+	for _, s := range tables {
+		oids = append(oids, s.OID)
+	}
+	return oids
 }
 
 // listRowsMax is the length of the longest list that init writes. Each change of a row rewrites all of its list.
@@ -133,6 +156,10 @@ func (c *initCmd) choose(ctx context.Context, conn *pgx.Conn, found *starterSour
 	if err != nil {
 		return err
 	}
+	// A view of a table must have the rows of all tables that inherit from it.
+	usable := oidsOf(slices.DeleteFunc(slices.Clone(tables), func(s *row.Schema) bool {
+		return kinds[s.OID] != "" || refused[s.OID] != "" || len(s.Key) == 0 || !found.named(s) && extensions[s.OID]+starter.Unsuitable(s) != ""
+	}))
 	var problems []error
 	for _, s := range tables {
 		why, list := "", &found.refused
@@ -143,6 +170,8 @@ func (c *initCmd) choose(ctx context.Context, conn *pgx.Conn, found *starterSour
 			why = strings.Replace(refused[s.OID], s.QualifiedName()+" has", "it has", 1)
 		case len(s.Key) == 0:
 			why = "it has no primary key"
+		case len(s.HeirsExcept(usable)) > 0:
+			why = s.HeirsExcept(usable)[0] + " inherits from it, and is not captured"
 		case found.named(s):
 		case extensions[s.OID] != "":
 			why, list = "it belongs to the extension "+extensions[s.OID], &found.leftOut

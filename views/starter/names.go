@@ -1,6 +1,7 @@
 package starter
 
 import (
+	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
@@ -35,8 +36,8 @@ func freeName(name string, taken map[string]bool) string {
 
 var notNameByte = regexp.MustCompile(`[^a-z0-9_]`)
 
-// viewNameFor returns a view name for a table.
-func viewNameFor(s *row.Schema) string {
+// viewNameFor returns a free name for a view or a branch of a table, and marks it as taken.
+func viewNameFor(s *row.Schema, taken map[string]bool) string {
 	name := s.Name
 	if s.Namespace != "public" {
 		name = s.Namespace + "_" + name
@@ -45,7 +46,12 @@ func viewNameFor(s *row.Schema) string {
 	if name == "" || name[0] < 'a' || name[0] > 'z' {
 		name = "v_" + name
 	}
-	return name[:min(len(name), 63)]
+	free := name[:min(len(name), 63)]
+	for i := 2; taken[free]; i++ {
+		free = fmt.Sprintf("%.60s_%d", name, i)
+	}
+	taken[free] = true
+	return free
 }
 
 var plainWord = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*(\.[A-Za-z_][A-Za-z0-9_]*)?$`)

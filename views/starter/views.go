@@ -3,6 +3,7 @@ package starter
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -40,17 +41,15 @@ type Options struct {
 // Views guesses views from tables and their foreign keys. Each table with a key becomes a view, except those that
 // reference others and are referenced by none: their rows are details, and are listed in the documents of the rows that
 // they reference. A referenced row becomes a one join. A list that may be long, or has personal data, is written as a
-// comment. The views are sorted by name. Starter also returns the tables that the views read.
+// comment. A table and those that inherit from it become one union. The views are sorted by name. Views also returns the
+// tables that they read.
 func Views(schemas []*row.Schema, keys []views.ForeignKey, o Options) (list []View, used []*row.Schema) {
-	g := newGuesser(schemas, keys, o)
+	g, names := newGuesser(schemas, keys, o), map[string]bool{}
 	for _, s := range schemas {
 		if !g.getsView(s) {
 			continue
 		}
-		name := viewNameFor(s)
-		for i := 2; slices.ContainsFunc(list, func(v View) bool { return v.Name == name }); i++ {
-			name = fmt.Sprintf("%.60s_%d", viewNameFor(s), i)
-		}
+		name := viewNameFor(s, names)
 		text := g.view(name, s)
 		list = append(list, View{Name: name, Text: text, Table: s.QualifiedName(), Lists: g.lists})
 	}
@@ -66,18 +65,23 @@ type guesser struct {
 	outgoing map[string][]views.ForeignKey
 	incoming map[string][]views.ForeignKey
 	used     map[*row.Schema]bool
+	heirs    map[uint32]bool // the tables that inherit from another, by OID
 	out      strings.Builder
+	margin   int      // the indent of the branch that is being written
 	lists    []string // the tables that the view in out lists
 }
 
 func newGuesser(schemas []*row.Schema, keys []views.ForeignKey, o Options) *guesser {
 	g := &guesser{
-		options: o, lean: len(o.Roots) > 0, byName: map[string]*row.Schema{},
+		options: o, lean: len(o.Roots) > 0, byName: map[string]*row.Schema{}, heirs: map[uint32]bool{},
 		outgoing: map[string][]views.ForeignKey{}, incoming: map[string][]views.ForeignKey{}, used: map[*row.Schema]bool{},
 	}
 	for _, s := range schemas {
 		if len(s.Key) > 0 {
 			g.byName[s.QualifiedName()] = s
+			for oid := range s.Heirs {
+				g.heirs[oid] = true
+			}
 		}
 	}
 	for _, fk := range keys {
@@ -93,8 +97,10 @@ func (g *guesser) getsView(s *row.Schema) bool {
 		return false
 	case g.lean:
 		return slices.Contains(g.options.Roots, s)
+	case g.options.Named != nil && g.options.Named(s):
+		return true
 	}
-	return g.options.Named != nil && g.options.Named(s) || !g.isDetail(s) && !g.hasCodes(s.QualifiedName())
+	return !g.heirs[s.OID] && (len(s.Heirs) > 0 || !g.isDetail(s) && !g.hasCodes(s.QualifiedName()))
 }
 
 // isDetail reports whether a table references others, apart from tables of codes, and no other references it.
@@ -108,17 +114,48 @@ func (g *guesser) isDetail(s *row.Schema) bool {
 // view writes one view.
 func (g *guesser) view(name string, s *row.Schema) []byte {
 	g.out.Reset()
-	g.used[s], g.lists = true, nil
+	g.lists = nil
 	g.line(0, "# %s, one JSON object for each row of %s. Guessed from the tables: take out what you do not need.", name, s.QualifiedName())
 	if g.lean {
 		g.line(0, "# To use a join that is a comment, remove the # and make sure that lanternist.yaml lists its table.")
 	}
 	g.line(0, "view: %s", name)
+	branches, types := map[string]bool{}, map[string]uint32{}
+	if len(s.Heirs) > 0 {
+		g.line(0, "union:      # other tables inherit from it, and each has its own rows")
+		g.branch(s, branches)
+	}
+	shown, found := g.table(s, types)
+	for _, heir := range slices.Sorted(maps.Values(s.Heirs)) {
+		if table := g.byName[heir]; table != nil {
+			g.branch(table, branches)
+			g.table(table, types)
+		}
+	}
+	g.margin = 0
+	g.alphabetical(shown)
+	g.engines(found)
+	return []byte(g.out.String())
+}
+
+// branch begins the branch of a table in a union.
+func (g *guesser) branch(s *row.Schema, taken map[string]bool) {
+	g.margin = 0
+	g.line(1, "%s:", yamlWord(viewNameFor(s, taken)))
+	g.margin = 2
+}
+
+// table writes from and fields. It returns the shown columns, and those by which documents can be looked up. types has
+// the columns of earlier branches, because a field needs the same type in all.
+func (g *guesser) table(s *row.Schema, types map[string]uint32) (shown []row.Column, found []string) {
+	g.used[s] = true
 	g.line(0, "from: %s", yamlWord(s.QualifiedName()))
 	g.line(0, "fields:")
 	taken := map[string]bool{}
-	var found []string // columns by which documents can be looked up
-	var shown []row.Column
+	for name, typ := range types {
+		at := s.Column(name)
+		taken[name] = at < 0 || s.Columns[at].Type.OID != typ
+	}
 	for i, c := range s.Columns {
 		if !g.column(atRoot, s, i, taken) || !taken[c.Name] {
 			continue
@@ -135,9 +172,10 @@ func (g *guesser) view(name string, s *row.Schema) []byte {
 		g.many(s, fk, best, taken)
 	}
 	g.line(0, "# where: \"row.%s != null\"      # keeps only the rows for which this is true", s.Columns[s.Key[0]].Name)
-	g.alphabetical(shown)
-	g.engines(found)
-	return []byte(g.out.String())
+	for _, c := range shown {
+		types[c.Name] = cmp.Or(types[c.Name], c.Type.OID)
+	}
+	return shown, found
 }
 
 // engines writes the sections search and cache, with the engines that will hold them.
@@ -164,7 +202,7 @@ const (
 )
 
 func (g *guesser) line(indent int, format string, args ...any) {
-	g.out.WriteString(strings.Repeat("  ", indent))
+	g.out.WriteString(strings.Repeat("  ", g.margin+indent))
 	g.out.WriteString(output.Escapef(format, args...)) // a name with a line end would end a comment
 	g.out.WriteByte('\n')
 }
@@ -234,10 +272,14 @@ func (g *guesser) one(indent int, s *row.Schema, fk views.ForeignKey, taken map[
 	g.line(indent, "%s", text)
 }
 
+const whyInherited = "each table that inherits from it needs a join, too"
+
 // whyNotJoined returns why a join to one row of target is written as a comment, or "".
 func (g *guesser) whyNotJoined(indent int, target *row.Schema) string {
 	person := g.isPerson(target.QualifiedName())
 	switch {
+	case len(target.Heirs) > 0:
+		return whyInherited
 	case person && indent == inList, g.lean && !person && hasColumn(target, "firstname", "lastname"):
 		return "personal data"
 	case g.lean && !slices.ContainsFunc(target.Columns, isNaming):
@@ -249,6 +291,8 @@ func (g *guesser) whyNotJoined(indent int, target *row.Schema) string {
 // whyNotListed returns why the list of the rows that reference root by fk is written as a comment, or "".
 func (g *guesser) whyNotListed(root, child *row.Schema, fk views.ForeignKey, best []*row.Schema) string {
 	switch {
+	case len(child.Heirs) > 0:
+		return whyInherited
 	case g.isAboutPeople(root, child, fk):
 		return "personal data"
 	case isAmong(fk, g.options.Crowded):
