@@ -39,15 +39,15 @@ func (uses columnUses) rename(s *row.Schema, later []*row.Schema) *row.Schema {
 	return s
 }
 
-// check returns an error for the first used column that s lacks. versions are the definitions of its table. A column
-// that the table never had is no error if it is meant for another table.
-func (uses columnUses) check(s *row.Schema, versions []*row.Schema, isInAnyTable func(column string) bool) error {
+// check returns an error for the first used column that s lacks. A column that the table never had is no error if it
+// is meant for another table.
+func (uses columnUses) check(s *row.Schema, h history, isInAnyTable func(column string) bool) error {
 	for _, use := range uses {
 		if s.Column(use.Column) >= 0 {
 			continue
 		}
 		at, presence := -1, row.Nameless
-		known := lastNamed(versions, use.Column)
+		known := lastNamed(h.all, use.Column)
 		if known != nil {
 			at, presence = s.Locate(known)
 		}
@@ -56,7 +56,11 @@ func (uses columnUses) check(s *row.Schema, versions []*row.Schema, isInAnyTable
 		case at >= 0 && uses.has(use.Setting, s.Columns[at].Name):
 			continue
 		case at >= 0:
-			why = fmt.Sprintf("is now %q; write that name", s.Columns[at].Name)
+			name := s.Columns[at].Name
+			if now, _ := h.latest.Locate(known); now >= 0 { // it may have been renamed again
+				name = h.latest.Columns[now].Name
+			}
+			why = fmt.Sprintf("is now %q; write that name", name)
 		case use.Optional, known == nil && isInAnyTable(use.Column):
 			continue
 		case known == nil:

@@ -1,6 +1,7 @@
 package consumers
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sync"
@@ -26,7 +27,8 @@ type Tables struct {
 	Registry *schemas.Registry
 	Captured func() []*row.Schema
 	// Applied has the tables as they were when the file was applied. The registry may not know their names yet.
-	Applied []*row.Schema
+	Applied  []*row.Schema
+	Bindings Bindings
 }
 
 // Names compares the names in a file with those in the changes of tables. A change from before a rename is read with
@@ -66,8 +68,11 @@ func (n *Names) Table(ev *event.Event) (*row.Schema, error) {
 	named, err := n.nameTable(ev.Op, s, h)
 	if typ := event.Type(ev.Op, named); err == nil && ev.Op != event.Truncate && n.reading.Reads(typ) {
 		uses := columnUses(n.reading.Columns(typ))
+		for i := 0; i < len(uses) && err == nil; i++ {
+			named, err = n.tables.Bindings.rename(named, uses[i], h)
+		}
 		named = uses.rename(named, h.later)
-		err = uses.check(named, h.all, n.isInAnyTable)
+		err = cmp.Or(err, uses.check(named, h, n.isInAnyTable))
 	}
 	if err != nil {
 		return s, err
@@ -122,8 +127,9 @@ var rowOps = []event.Op{event.Insert, event.Update, event.Delete, event.Truncate
 
 // history has definitions of one table.
 type history struct {
-	all   []*row.Schema // the oldest first
-	later []*row.Schema // those that may follow a certain one, the newest first
+	all    []*row.Schema // the oldest first
+	later  []*row.Schema // those that may follow a certain one, the newest first
+	latest *row.Schema
 }
 
 func (n *Names) historyOf(s *row.Schema) (h history) {
@@ -141,7 +147,7 @@ func (n *Names) historyOf(s *row.Schema) (h history) {
 			h.later = append(h.later, v)
 		}
 	}
-	h.all = all
+	h.all, h.latest = all, cmp.Or(latest, s)
 	return h
 }
 

@@ -160,6 +160,62 @@ func TestNoMigrationHidesAChange(t *testing.T) {
 	}
 }
 
+func TestNamesMeanTheColumnsOfTheirApply(t *testing.T) {
+	const ab, ba, bc, swapped = "id a b", "id b a", "id b c", "swapped names"
+	const a, b, aNotB, bNotA = "data.after.a > 5", "data.after.b > 5", "data.after.a > data.after.b", "data.after.b > data.after.a"
+	for name, c := range map[string]struct {
+		steps []string // definitions, and filters that are applied
+		want  []string // for each definition, of a row whose second column is 7 and whose third is 1
+	}{
+		"the old file":              {[]string{ab, a, ba}, []string{"sent", swapped}},
+		"the corrected file":        {[]string{ab, a, ba, b}, []string{"sent", "sent"}},
+		"the same file again":       {[]string{ab, a, ba, a}, []string{"sent", "skipped"}},
+		"a new consumer":            {[]string{ab, ba, b}, []string{"sent", "sent"}},
+		"both names, corrected":     {[]string{ab, aNotB, ba, bNotA}, []string{"sent", "sent"}},
+		"both names, the same":      {[]string{ab, aNotB, ba, aNotB}, []string{"sent", "skipped"}},
+		"swapped back":              {[]string{ab, a, ba, b, ab, a}, []string{"sent", "sent", "sent"}},
+		"names move on":             {[]string{ab, a, bc, b}, []string{"sent", "sent"}},
+		"a replacement":             {[]string{ab, b, bc}, []string{"skipped", "sent"}},
+		"a replacement, a new file": {[]string{ab, b, bc, b + " && true"}, []string{"skipped", "sent"}},
+	} {
+		store, err := control.OpenPebble(t.TempDir(), slog.New(slog.DiscardHandler))
+		check(t, err)
+		registry, err := schemas.Open(t.Context(), store)
+		check(t, err)
+		tables := consumers.Tables{Registry: registry, Captured: registry.Tables}
+		var history []*row.Schema
+		var rules Rules
+		for _, step := range c.steps {
+			if strings.HasPrefix(step, "id") {
+				s, err := registry.Register(t.Context(), definition("1 orders "+step))
+				check(t, err)
+				history = append(history, s)
+				continue
+			}
+			rules.When = step
+			var names []string
+			for _, use := range rules.Columns() {
+				names = append(names, use.Column)
+			}
+			tables.Bindings = tables.Bindings.Next(step, names, registry.Tables(), registry)
+		}
+		check(t, store.Close())
+		set, err := consumers.New(map[string]consumers.Config{"c": {}}, nil)
+		check(t, err)
+		consumer, err := set.Get("c")
+		check(t, err)
+		route, err := NewRoute(rules)
+		check(t, err)
+		route.Follow(consumer, tables)
+		for i, s := range history {
+			ev := &event.Event{Op: event.Insert, Schema: s, After: row.Of(new("1"), new("7"), new("1"))}
+			if got := fateOf(route, ev); !strings.Contains(got, c.want[i]) {
+				t.Errorf("%s: change %d: got %s, want %s", name, i, got, c.want[i])
+			}
+		}
+	}
+}
+
 func TestFilterDoesNotGuessUnknownValues(t *testing.T) {
 	s := definition("1 orders id total")
 	const refused, becomes = "permanent: ", "data.after.total > 5 && data.before.total <= 5"

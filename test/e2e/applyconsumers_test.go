@@ -26,12 +26,16 @@ import (
 // jobFlow inserts the jobs 1, 2 and so on, and records which of them each consumer gets.
 type jobFlow struct {
 	t       *testing.T
+	ignored []string     // subjects
 	written atomic.Int64 // the last job that is committed
 	mu      sync.Mutex
 	got     map[string][]int64 // by consumer
 }
 
 func (f *jobFlow) note(consumer, subject string) {
+	if slices.Contains(f.ignored, subject) {
+		return
+	}
 	_, key, _ := strings.Cut(subject, "/")
 	var id int64
 	if _, err := fmt.Sscan(key, &id); err != nil {

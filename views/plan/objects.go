@@ -19,8 +19,8 @@ type Object struct {
 	Kept     bool      `json:"kept,omitempty" doc:"The object was removed, and its data was kept."`
 	// Secrets has digests of what Settings do not show, by the names of the settings. It is nil if they are not known.
 	Secrets map[string]string `json:"-"`
-	// Rules is a digest of the event rules, outboxes and contracts that the object uses. A change replaces the object,
-	// but is no change of it in a plan.
+	// Rules is a digest of the event rules, outboxes, contracts and columns that the object uses. A change replaces the
+	// object, but is no change of it in a plan.
 	Rules string `json:"-"`
 	// Succeeds names an object whose work this one continues if the one is removed, or its data was kept.
 	Succeeds string `json:"-"`

@@ -2,10 +2,14 @@ package events
 
 import (
 	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
 	"slices"
 
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/envelopes"
@@ -14,9 +18,33 @@ import (
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
-// KnownTables returns the tables with which the names in a file are compared. applied are those of its target.
-func KnownTables(h *kind.Host, applied []*row.Schema) consumers.Tables {
-	return consumers.Tables{Registry: h.Registry, Captured: func() []*row.Schema { return h.State().CapturedTables() }, Applied: applied}
+// BindingRecords begins the keys of consumers.Bindings in the control store. The name of the object follows.
+const BindingRecords = "deployment/columns/"
+
+// BindColumns returns the tables with which the names in an object's file are compared. names are the columns that it
+// reads. It changes def, so that an apply replaces the object if a name means another column, and Open stores that.
+func BindColumns(ctx context.Context, h *kind.Host, t kind.Target, def *kind.Definition, names []string) (consumers.Tables, error) {
+	tables := consumers.Tables{Registry: h.Registry, Captured: func() []*row.Schema { return h.State().CapturedTables() }, Applied: t.Tables}
+	if len(names) == 0 {
+		return tables, nil
+	}
+	key, open, present := BindingRecords+def.Name, def.Open, t.Tables
+	if _, err := jsonrecord.Read(ctx, h.Control, key, jsonrecord.First, &tables.Bindings); err != nil {
+		return tables, fmt.Errorf("read which columns %s reads: %w", def.Name, err)
+	}
+	file := fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, def.Settings)))
+	if t.File == nil && file != tables.Bindings.File { // a start applies only a changed file
+		present = t.Now.CapturedTables()
+	}
+	tables.Bindings = tables.Bindings.Next(file, names, present, h.Registry)
+	def.Rules += fmt.Sprint(tables.Bindings.Numbers)
+	def.Open = func(ctx context.Context, o kind.Opening) (*kind.Instance, error) {
+		if err := jsonrecord.Write(ctx, h.Control, key, tables.Bindings); err != nil {
+			return nil, fmt.Errorf("store which columns %s reads: %w", def.Name, err)
+		}
+		return open(ctx, o)
+	}
+	return tables, nil
 }
 
 // AdmitNames returns the error with which a projector waits before a change that lacks a name of its file, or nil.
@@ -29,8 +57,8 @@ func AdmitNames(names *consumers.Names, ev *event.Event) error {
 }
 
 // selectEvents sets which events the projector of a consumer without a view hands on, and at which it waits.
-func selectEvents(h *kind.Host, cfg *stream.Config, spec *consumerSpec, feed envelopes.Feed, consumer *consumers.Consumer, route *relay.Route, sender *consumers.Sender) {
-	names := route.Follow(consumer, KnownTables(h, spec.tables))
+func selectEvents(cfg *stream.Config, spec *consumerSpec, feed envelopes.Feed, consumer *consumers.Consumer, route *relay.Route, sender *consumers.Sender) {
+	names := route.Follow(consumer, spec.tables)
 	wants := func(eventType string) bool {
 		return consumer.Wants(eventType) || slices.ContainsFunc(names.Synonyms(eventType), consumer.Wants)
 	}

@@ -122,7 +122,7 @@ type consumerSpec struct {
 	config.Consumer
 	kind.Opening
 	definition      *kind.Definition
-	tables          []*row.Schema // of the target
+	tables          consumers.Tables
 	name, projector string
 	policy          config.Policy
 	redelivery      config.Duration // of a queue
@@ -197,9 +197,10 @@ func (c *consumerObjects) wanted(ctx context.Context, t kind.Target, prefix stri
 			continue
 		}
 		def := &kind.Definition{}
+		var tables consumers.Tables
 		def.Open = func(ctx context.Context, o kind.Opening) (*kind.Instance, error) {
 			return open(ctx, &consumerSpec{
-				Consumer: consumer, Opening: o, definition: def, tables: t.Tables, name: name, projector: projector,
+				Consumer: consumer, Opening: o, definition: def, tables: tables, name: name, projector: projector,
 				policy: t.Config.Projectors.Policy(projector), redelivery: t.Config.FirstRedelivery(projector),
 			})
 		}
@@ -208,6 +209,11 @@ func (c *consumerObjects) wanted(ctx context.Context, t kind.Target, prefix stri
 		}
 		if def.Object, err = describeConsumer(t.Config, name); err != nil {
 			return nil, err
+		}
+		if consumer.View == "" && prefix != consumerPrefix {
+			if tables, err = BindColumns(ctx, c.Host, t, def, ColumnsOf(&consumer)); err != nil {
+				return nil, err
+			}
 		}
 		if t.File != nil { // at the start, opening reports the problems
 			changes := t.Changes(&def.Object)
@@ -299,15 +305,15 @@ func (c *consumerObjects) stored(ctx context.Context, prefix string) ([]string, 
 	return names, errors.Join(err, errSending)
 }
 
-// forget deletes the messages, the request for existing rows and the checkpoint of a relay or a queue. Dead letters
-// stay until a person discards them, because they may be the only copies of their events.
+// forget deletes the stored data of a relay or a queue. Dead letters stay until a person discards them, because they may
+// be the only copies of their events.
 func (c *consumerObjects) forget(ctx context.Context, projector string) error {
 	if name, ok := strings.CutPrefix(projector, queue.Prefix); ok {
 		if err := queue.Forget(ctx, c.Control, name); err != nil {
 			return err
 		}
 	}
-	if err := consumers.ForgetRun(ctx, c.Control, projector); err != nil {
+	if err := errors.Join(consumers.ForgetRun(ctx, c.Control, projector), c.Control.Delete(ctx, BindingRecords+projector)); err != nil {
 		return err
 	}
 	return stream.Forget(ctx, c.Control, projector)

@@ -71,7 +71,7 @@ func (c *consumerObjects) openQueue(ctx context.Context, spec *consumerSpec) (*k
 	if reader != nil {
 		settings.Documents, settings.Route = reader.feed(&cfg, route, sender)
 	} else {
-		selectEvents(c.Host, &cfg, spec, translator, consumer, route, sender)
+		selectEvents(&cfg, spec, translator, consumer, route, sender)
 	}
 	q := spec.previousParts().queue
 	if q != nil {

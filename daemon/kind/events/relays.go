@@ -97,7 +97,7 @@ func (c *consumerObjects) openRelay(ctx context.Context, spec *consumerSpec) (op
 	if r.reader != nil {
 		settings.Translator, settings.Route = r.reader.feed(&cfg, route, sender)
 	} else {
-		selectEvents(c.Host, &cfg, spec, feed, consumer, route, sender)
+		selectEvents(&cfg, spec, feed, consumer, route, sender)
 	}
 	r.relay = relay.New(settings, target)
 	r.relay.Configure(&cfg)

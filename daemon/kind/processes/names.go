@@ -20,3 +20,13 @@ func namesOf(p *process.Process, tables consumers.Tables) *consumers.Names {
 		},
 	}, tables)
 }
+
+// columnsOf returns the names of the columns that a process reads in any change.
+func columnsOf(p *process.Process) (names []string) {
+	for _, eventType := range p.Types() {
+		for _, use := range p.ColumnUses(eventType) {
+			names = append(names, use.Column)
+		}
+	}
+	return names
+}

@@ -15,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/eventstore/process"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
 	"github.com/lanternist/lanternist/eventstore/process/processfile"
+	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/views/plan"
 )
@@ -120,14 +121,18 @@ func (p *processObjects) wanted(ctx context.Context, t kind.Target) (all []*kind
 	errs, since := []error{p.admit(ctx, t, declared, deployed)}, time.Now().UTC()
 	for _, one := range declared {
 		def := &kind.Definition{Value: one, Ready: func(now kind.State) bool { return hasServices(now, one) }}
+		var tables consumers.Tables
 		def.Open = func(ctx context.Context, o kind.Opening) (*kind.Instance, error) {
 			return p.open(ctx, &processFeed{
 				host: p.Host, pool: p.executor.Pool(), rules: p.rules, isStoreCaptured: p.isStoreCaptured,
-				process: one, names: namesOf(one, events.KnownTables(p.Host, t.Tables)),
+				process: one, names: namesOf(one, tables),
 				policy: t.Config.Projectors.Policy(def.Name), wantedSince: since,
 			}, o)
 		}
 		if def.Object, err = describeProcess(t.Config, one); err != nil {
+			return nil, err
+		}
+		if tables, err = events.BindColumns(ctx, p.Host, t, def, columnsOf(one)); err != nil {
 			return nil, err
 		}
 		if t.File != nil && t.Changes(&def.Object) {
@@ -210,5 +215,6 @@ func (p *processObjects) forget(ctx context.Context, object string) error {
 	return control.Apply(ctx, p.Control,
 		control.Op{Key: processRecords + strings.TrimPrefix(object, Prefix), Delete: true},
 		control.Op{Key: earlierRecords + strings.TrimPrefix(object, Prefix), Delete: true},
+		control.Op{Key: events.BindingRecords + object, Delete: true},
 		control.Op{Key: kind.StreamCheckpoints + object, Delete: true})
 }
