@@ -56,6 +56,7 @@ func (c cells) newest() (session uint64) {
 type marks struct {
 	session uint64
 	opened  event.Offset // of the checkpoint at the start
+	alias   bulkAlias
 
 	mu           sync.Mutex
 	requests     uint64

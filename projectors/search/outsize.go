@@ -111,7 +111,7 @@ func (w *write) takesSmall(ctx context.Context) bool {
 	defer cancel()
 	body := fmt.Appendf(nil, "{\"update\":{\"_id\":%q}}\n{\"doc\":{}}\n", rand.Text())
 	var reply bytes.Buffer
-	if err := w.client.exchange(ctx, w.request(bytes.NewReader(body), true), &reply); err != nil {
+	if err := w.client.exchange(ctx, bulkRequest(w.target, bytes.NewReader(body), true), &reply); err != nil {
 		return false
 	}
 	var answer struct {

@@ -2,7 +2,6 @@ package search
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -278,47 +277,64 @@ func (w *write) send(ctx context.Context, c *chunk) (reusable bool, out outcome,
 			c.body = w.withMembers(c.body, d)
 		}
 	}
-	var s *stamp
-	if g := w.generation; g != nil {
-		s = g.Writes.begin()
-		defer g.Writes.end(s)
-		if c.body, err = w.appendMark(c.body, s); cmp.Or(err, g.Err()) != nil {
-			return true, out, cmp.Or(err, g.Err())
-		}
+	body := &bulkBody{}
+	if w.generation == nil {
+		err = w.exchange(ctx, w.target, c, body)
+	} else if out.refused, err = w.exchangeMarked(ctx, c, body); out.refused != nil {
+		out.again = slices.Clone(c.index) // no document counts without the mark
 	}
-	ctx, cancel := context.WithTimeout(ctx, w.client.cfg.BulkTimeout)
-	defer cancel()
-	body := newBulkBody(c.body, nil)
-	began := time.Now()
-	body.readers.Add(1)
-	err = w.client.exchange(ctx, w.request(body, s != nil), &c.reply)
-	reusable = body.readers.Load() == 0
-	if err != nil {
-		if errors.Is(err, context.DeadlineExceeded) {
-			w.client.size.Refused(len(c.body))
-		}
-		if statusOf(err) == http.StatusRequestEntityTooLarge {
-			return reusable, out, err
-		}
-		return reusable, out, classify(err)
+	if err == nil && out.refused == nil {
+		out, err = readReply(c.reply.Bytes(), c.index, w.generation != nil)
+		w.outdated(out.newer)
 	}
-	w.client.size.Accepted(len(c.body), time.Since(began))
-	if s != nil {
-		if err := w.readMark(c.reply.Bytes(), s); lacksRoom(statusOf(err)) { // no document counts without the mark
-			return reusable, outcome{again: slices.Clone(c.index), refused: err}, nil
-		} else if err != nil {
-			return reusable, out, err
-		}
-	}
-	out, err = readReply(c.reply.Bytes(), c.index, s != nil)
-	w.outdated(out.newer)
-	return reusable, out, err
+	return body.readers.Load() == 0, out, err
 }
 
-// request returns a bulk request with a body.
-func (w *write) request(body io.Reader, requireAlias bool) esapi.BulkRequest {
+// exchangeMarked is exchange for a generation. refused is the answer to the mark, if the cluster had no room for it.
+func (w *write) exchangeMarked(ctx context.Context, c *chunk, body *bulkBody) (refused, err error) {
+	g := w.generation
+	if err := g.Err(); err != nil {
+		return nil, err
+	}
+	alias, n, err := g.currentBulkAlias(ctx)
+	if err != nil {
+		return nil, err
+	}
+	s := g.Writes.begin()
+	defer g.Writes.end(s)
+	if c.body, err = w.appendMark(c.body, s); err != nil {
+		return nil, err
+	}
+	err = w.exchange(ctx, alias, c, body)
+	stray := body.repeated.Load() || errors.Is(err, sink.ErrUnanswered)
+	if err == nil {
+		if err = w.readMark(c.reply.Bytes(), s); lacksRoom(statusOf(err)) {
+			refused, err = err, nil
+		}
+	}
+	return refused, g.Writes.alias.settle(n, stray, err)
+}
+
+// exchange sends the body of a chunk, and reads the answer into its reply.
+func (w *write) exchange(ctx context.Context, target string, c *chunk, body *bulkBody) error {
+	ctx, cancel := context.WithTimeout(ctx, w.client.cfg.BulkTimeout)
+	defer cancel()
+	body.whole, body.text = c.body, bytes.NewReader(c.body)
+	began := time.Now()
+	body.readers.Add(1)
+	err := w.client.exchange(ctx, bulkRequest(target, body, w.generation != nil), &c.reply)
+	switch {
+	case err == nil:
+		w.client.size.Accepted(len(c.body), time.Since(began))
+	case errors.Is(err, context.DeadlineExceeded):
+		w.client.size.Refused(len(c.body))
+	}
+	return classify(err)
+}
+
+func bulkRequest(target string, body io.Reader, requireAlias bool) esapi.BulkRequest {
 	return esapi.BulkRequest{
-		Index: w.target, Body: body, RequireAlias: &requireAlias, FilterPath: []string{bulkFilter},
+		Index: target, Body: body, RequireAlias: &requireAlias, FilterPath: []string{bulkFilter},
 		Header: http.Header{"Content-Type": {"application/x-ndjson"}},
 	}
 }
@@ -331,16 +347,15 @@ type bulkBody struct {
 	parent  *bulkBody // nil for the first
 	readers atomic.Int32
 	closed  atomic.Bool
-}
-
-func newBulkBody(text []byte, parent *bulkBody) *bulkBody {
-	return &bulkBody{whole: text, text: bytes.NewReader(text), parent: parent}
+	// repeated is set if the transport has sent the request again, as to another node.
+	repeated atomic.Bool
 }
 
 // again returns the body for a repetition of the request.
 func (b *bulkBody) again() (io.ReadCloser, error) {
 	b.readers.Add(1)
-	return newBulkBody(b.whole, b), nil
+	b.repeated.Store(true)
+	return &bulkBody{whole: b.whole, text: bytes.NewReader(b.whole), parent: b}, nil
 }
 
 // Read implements io.Reader.

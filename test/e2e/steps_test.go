@@ -342,7 +342,13 @@ func (k *killing) heldIndices() map[int]generation {
 			k.t.Errorf("there is an index %s", name)
 		}
 		_, live := index.Aliases[alias]
-		if _, writer := index.Aliases[name+"-w"]; !writer || live && len(index.Aliases) != 2 || !live && len(index.Aliases) != 1 {
+		terms := map[string]bool{} // of the other aliases
+		for other := range index.Aliases {
+			if other != alias {
+				terms[strings.TrimLeft(strings.TrimPrefix(other, name+"-w"), "0")] = true
+			}
+		}
+		if len(terms) != 1 {
 			k.t.Errorf("index %s has aliases %v", name, index.Aliases)
 		}
 		held[number] = generation{live: live, keys: 1}
