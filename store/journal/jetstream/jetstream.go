@@ -127,9 +127,18 @@ func Remove(ctx context.Context, url string, cfg Config, log *slog.Logger) error
 
 // bind finds or makes the stream, and checks that it keeps what it is given.
 func (l *Log) bind(ctx context.Context, cfg Config) error {
-	var err error
+	pieces, err := l.openPieces(ctx, false)
+	if err != nil {
+		return err
+	}
 	l.stream, err = natsconn.StreamReadFromLeader(ctx, l.js, cfg.Stream)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
+		// The pieces that were there before belong to a deleted journal. Later ones may be those of another process.
+		if pieces != nil {
+			if err := pieces.Purge(ctx, jetstream.WithPurgeSequence(pieces.CachedInfo().State.LastSeq+1)); err != nil {
+				return fmt.Errorf("remove the large entries of a deleted journal: %w", err)
+			}
+		}
 		l.stream, err = l.js.CreateStream(ctx, jetstream.StreamConfig{
 			Name:        cfg.Stream,
 			Description: "Lanternist journal",

@@ -211,3 +211,21 @@ func openAt(t *testing.T, server *natstest.Server) *Log {
 	t.Cleanup(func() { log.Close() })
 	return log
 }
+
+func TestNewStreamHasNoPiecesOfADeletedOne(t *testing.T) {
+	server := natstest.Start(t, 0)
+	old := openAt(t, server)
+	large := make([]byte, old.MaxInline()+1)
+	if err := old.Append(t.Context(), 1, large); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := openAt(t, server).Read(t.Context(), 1); err != nil || len(got) != len(large) {
+		t.Fatalf("read %d bytes after another open: %v", len(got), err)
+	}
+	if err := old.js.DeleteStream(t.Context(), old.name); err != nil {
+		t.Fatal(err)
+	}
+	if size, err := openAt(t, server).Size(t.Context()); size != 0 || err != nil {
+		t.Fatalf("the new journal has %d bytes: %v", size, err)
+	}
+}
