@@ -139,9 +139,11 @@ func (a *begunApply) beginApply(ctx context.Context, n *Daemon) error {
 		}
 	}
 	n.state.update(func(next *state) { next.coming = t })
+	n.stores.Review(t.config) // before the consumers of the target get an event
 	err := beginWithColumns(n.reconciler, t, func() error { return n.begin(ctx, t, a.plan) })
 	if err != nil {
 		n.state.update(t.endComing)
+		n.stores.Review(n.state.get().config)
 	}
 	return err
 }

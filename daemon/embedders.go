@@ -11,7 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
-	"github.com/lanternist/lanternist/daemon/stores"
+	"github.com/lanternist/lanternist/daemon/sensitive"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/vectors"
@@ -70,7 +70,7 @@ func personalPaths(cfg *config.Config, versions privacy.Versions, v *views.View)
 	if cfg.Privacy == nil || v.Embedding() == nil {
 		return nil
 	}
-	rules := stores.PrivacyRules(cfg.Privacy)
+	rules := sensitive.PrivacyRules(cfg.Privacy)
 	personal := v.FieldsOf(func(s *row.Schema) []string { return rules.Columns(s, versions) })
 	return slices.DeleteFunc(slices.Clone(v.Embedding().Template().Paths()), func(path string) bool {
 		return !slices.ContainsFunc(personal, func(field string) bool { return strings.HasPrefix(path+".", field+".") })

@@ -10,7 +10,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind/events"
-	"github.com/lanternist/lanternist/daemon/schedule"
 	"github.com/lanternist/lanternist/daemon/shared"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/httpapi"
@@ -60,7 +59,7 @@ func (f *FollowerViews) Epoch() string { return f.runners.lineage.Epoch }
 // failed receives the error of each one that ends earlier.
 func (f *FollowerViews) While(do func(failed <-chan error) error, jobs ...func(context.Context) error) error {
 	rs := f.runners
-	requests := func(ctx context.Context) error { return rs.steps.Run(ctx, func() []schedule.Step { return nil }) }
+	requests := func(ctx context.Context) error { return rs.steps.Run(ctx, rs.retireExcluded) }
 	jobs = append([]func(context.Context) error{requests, rs.stores.Sinks.Watch}, jobs...)
 	failed := make(chan error, len(jobs))
 	var stages []*stage

@@ -14,7 +14,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/daemon/sensitive"
 	"github.com/lanternist/lanternist/daemon/sinks"
-	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/privacy"
@@ -128,7 +127,7 @@ func checkCompiled(c *config.Config, names sinks.Names, versions privacy.Version
 	for _, v := range compiled {
 		problems = append(problems, names.MissingSinks(v, c.File))
 		if c.Privacy != nil {
-			rules := stores.PrivacyRules(c.Privacy)
+			rules := sensitive.PrivacyRules(c.Privacy)
 			problems = append(problems, v.CheckPersonal(func(s *row.Schema) []string { return rules.Columns(s, versions) }))
 		}
 	}

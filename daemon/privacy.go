@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/daemon/stores"
+	"github.com/lanternist/lanternist/daemon/sensitive"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/privacy"
 )
@@ -14,7 +14,7 @@ func CheckPrivacy(cfg *config.Config, catalog []*row.Schema, versions privacy.Ve
 	if cfg.Privacy == nil {
 		return nil
 	}
-	return misfitProblems(cfg, stores.PrivacyRules(cfg.Privacy).Misfits(catalog, versions))
+	return misfitProblems(cfg, sensitive.PrivacyRules(cfg.Privacy).Misfits(catalog, versions))
 }
 
 // checkNewTenants refuses to capture further tables whose rows could not be encrypted, because they would stop the stream.
@@ -23,7 +23,7 @@ func checkNewTenants(cfg *config.Config, captured tableSet, wanted []*row.Schema
 		return nil
 	}
 	added := slices.DeleteFunc(slices.Clone(wanted), func(s *row.Schema) bool { return captured.latest[s.OID] != nil })
-	return misfitProblems(cfg, stores.PrivacyRules(cfg.Privacy).Unsealable(added, versions))
+	return misfitProblems(cfg, sensitive.PrivacyRules(cfg.Privacy).Unsealable(added, versions))
 }
 
 func misfitProblems(cfg *config.Config, misfits []privacy.Misfit) error {

@@ -130,13 +130,19 @@ func (s *state) isAtRest() bool {
 		!slices.ContainsFunc(s.projectors(), func(p *runner) bool { return p.Status().Generation == 0 })
 }
 
-// keepColumns declares the columns that are used. While nothing changes, it releases the others.
+// keepColumns declares the columns that are used. While nothing changes, it releases the others, and removes
+// what repeats withheld ones.
 func keepColumns(r *reconciler, _ *state) []schedule.Step {
-	return []schedule.Step{{Name: "keep used columns", Periodic: true, Background: true, Run: func(ctx context.Context) error {
+	return append(r.runners.retireExcluded(), schedule.Step{Name: "keep used columns", Periodic: true, Background: true, Run: func(ctx context.Context) error {
 		u, registry, m := &r.columns, r.stores.Registry, r.stores.Mirror
 		u.mu.Lock()
 		defer u.mu.Unlock()
 		now := r.state.get()
+		if u.whole == "" && u.declared == "" { // an apply may have ended the review of a column
+			if err := stores.ForgetWithheld(ctx, r.stores); err != nil {
+				return err
+			}
+		}
 		if tables := now.tables.version(); u.whole == tables || u.declared == "" && !u.readers.MayOmit(now.tables.captured()) {
 			u.whole = tables
 			return nil
@@ -174,7 +180,7 @@ func keepColumns(r *reconciler, _ *state) []schedule.Step {
 			u.released = version
 		}
 		return err
-	}}}
+	}})
 }
 
 // lacksColumn reports whether the mirror still lacks a column of the plan, which has a qualified name.

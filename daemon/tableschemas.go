@@ -61,7 +61,7 @@ func (a *schemaAPI) EventTypes() ([]listing.Entry, error) {
 			captured = append(captured, s)
 		}
 	}
-	derived, err := events.DerivedTypes(a.stores.Registry, captured)
+	derived, err := events.DerivedTypes(a.state.get().config, a.stores.Registry, captured)
 	if processes.AnyOpen(a.state.get()) {
 		derived = append(derived, processfile.Listing()...)
 	}

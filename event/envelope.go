@@ -92,7 +92,7 @@ func AppendEnvelope(dst []byte, e *Event, source Source) []byte {
 // out: it is not null. If only the replica identity of the row before is known, "before" has those columns only, and
 // "before_complete" is false. "changed" lists the columns that an update changed; it is null when that is not known,
 // and in all other events. Data of a message is {"prefix", "content"}, or {"prefix", "content_base64"} when the content
-// is not UTF-8; of a gap: see GapInfo. "omitted" lists the columns that a row lacks because they were unused.
+// is not UTF-8; of a gap: see GapInfo. "omitted" lists the columns that a row lacks because they are secret, or were unused.
 func (e *Event) Envelope(source Source) Envelope {
 	envelope := Envelope{
 		ID: string(e.AppendID(make([]byte, 0, 64), source)), Type: e.Type(), Version: e.version(), Subject: string(e.AppendSubject(make([]byte, 0, 64))),
@@ -153,7 +153,7 @@ func (e *Event) appendData(dst []byte) []byte {
 	}
 	dst = e.appendNames(dst, `,"omitted":[`, func(i int) bool {
 		c := &e.Schema.Columns[i]
-		return c.Unused() || c.Switches > 0 && e.hasValue(i, row.Unchanged)
+		return c.Omitted() || c.Switches > 0 && e.hasValue(i, row.Unchanged)
 	})
 	return append(dst, '}')
 }
@@ -203,7 +203,7 @@ func appendRow(dst []byte, s *row.Schema, r row.Row, complete bool) []byte {
 		if i < len(values) {
 			v = values[i]
 		}
-		if v.Kind == row.Unchanged || v.Kind == row.Null && !complete || s.Columns[i].Unused() {
+		if v.Kind == row.Unchanged || v.Kind == row.Null && !complete || s.Columns[i].Omitted() {
 			continue
 		}
 		if !first {

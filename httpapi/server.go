@@ -103,6 +103,8 @@ type Parts struct {
 	Events func() uint64
 	// Personal returns the columns of a table that have personal data. Optional.
 	Personal func(*row.Schema) []string
+	// InEvents returns a definition in which the secrets are marked. Optional.
+	InEvents func(*row.Schema) *row.Schema
 	// Ages has the ages of positions from earlier servers of the process, for Config.MaxStaleness. Optional.
 	Ages *reads.Ages
 	// Node is set in a cluster. Run then opens no port, and Handler does not check the client. Optional.
@@ -198,7 +200,7 @@ func (s *Server) readParts(parts *Parts) reads.Parts {
 	p := reads.Parts{
 		Source: parts.Source, Journal: parts.Journal, Mirror: parts.Mirror, Letters: parts.Letters, History: parts.History, Folds: parts.Folds,
 		Comparison: parts.Comparison, Claims: parts.Claims, Ages: parts.Ages, Holders: parts.Node, Confirmer: parts.Confirmer,
-		RunConfirmer: parts.RunConfirmer, Personal: s.personal, Ending: s.ending, Started: s.started, Limiter: s.gate.Limiter(),
+		RunConfirmer: parts.RunConfirmer, Personal: s.personal, InEvents: parts.InEvents, Ending: s.ending, Started: s.started, Limiter: s.gate.Limiter(),
 		Streams: func() []reads.Replayer { return s.objects().Streams },
 	}
 	if p.Confirmer == nil {

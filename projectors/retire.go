@@ -3,19 +3,31 @@ package projectors
 import (
 	"context"
 	"fmt"
+	"slices"
+
+	"github.com/lanternist/lanternist/projectors/sink"
 )
 
 // Retire removes every generation but the live one from the sink. Rollback is then impossible. After an error, some
 // generations may be removed already. progress may be nil; it counts generations. Retire returns ErrNotRunning if no
 // live generation is followed or the runner is building one by itself, and ErrRebuilding if another change is running.
 func (r *Runner) Retire(ctx context.Context, progress Progress) error {
-	if err := r.retireAll(ctx, progress); err != nil {
+	if err := r.retire(ctx, nil, progress); err != nil {
 		return fmt.Errorf("retire generations of %s: %w", r.projector.cfg.Name, err)
 	}
 	return nil
 }
 
-func (r *Runner) retireAll(ctx context.Context, progress Progress) error {
+// RetireIf is like Retire for the generations that match, and ends no preparation. If none matches, it does no I/O.
+func (r *Runner) RetireIf(ctx context.Context, matches func(sink.Info) bool) error {
+	if !slices.ContainsFunc(r.generations.inventory.others(), func(g heldGeneration) bool { return matches(g.info) }) {
+		return nil
+	}
+	return r.retire(ctx, matches, nil)
+}
+
+// retire removes the generations that match. If matches is nil, it removes all, and also a prepared one.
+func (r *Runner) retire(ctx context.Context, matches func(sink.Info) bool, progress Progress) error {
 	if !r.changing.CompareAndSwap(false, true) {
 		return ErrRebuilding
 	}
@@ -25,14 +37,16 @@ func (r *Runner) retireAll(ctx context.Context, progress Progress) error {
 		return err
 	}
 	defer cancel()
-	if _, err := r.endPreparation(ctx, nil); err != nil {
-		return err
+	if matches == nil {
+		if _, err := r.endPreparation(ctx, nil); err != nil {
+			return err
+		}
 	}
 	if !r.generations.building.TryLock() { // held while the runner builds a generation by itself
 		return ErrNotRunning
 	}
 	defer r.generations.building.Unlock()
-	others := r.generations.inventory.others()
+	others := slices.DeleteFunc(r.generations.inventory.others(), func(g heldGeneration) bool { return matches != nil && !matches(g.info) })
 	for i, g := range others {
 		if progress != nil {
 			progress(int64(i), int64(len(others)))

@@ -53,7 +53,7 @@ func dataOf(s *row.Schema, op event.Op) (document, error) {
 		return nil, fmt.Errorf("%s has no JSON Schema: its content is not known", op)
 	}
 	properties := document{"before": before, "after": after, "before_complete": complete, "changed": changed}
-	if hasSwitches(s) {
+	if slices.ContainsFunc(s.Columns, func(c row.Column) bool { return c.Switches > 0 || c.Secret }) {
 		properties["omitted"] = document{"type": "array", "items": document{"type": "string"}}
 	}
 	return document{
@@ -71,7 +71,7 @@ func rowOf(s *row.Schema, required func(*row.Column) bool) document {
 	names := []string{}
 	for i := range s.Columns {
 		c := &s.Columns[i]
-		if c.Unused() {
+		if c.Omitted() {
 			continue
 		}
 		value := valueOf(&c.Type, !c.NotNull)

@@ -34,7 +34,7 @@ func eventTypes(ctx context.Context, cfg *config.Config) ([]listing.Entry, error
 	}
 	if err = client.Get(ctx, "/v1/event-types", nil, &answer); errors.Is(err, remote.ErrNoDaemon) {
 		err = withCaptured(ctx, cfg, func(registry *schemas.Registry, captured []*row.Schema) (err error) {
-			answer.Types, err = events.DerivedTypes(registry, captured)
+			answer.Types, err = events.DerivedTypes(cfg, registry, captured)
 			return err
 		})
 		if err == nil {

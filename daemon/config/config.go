@@ -84,7 +84,7 @@ type Source struct {
 	// ExcludeColumns lists columns whose values the daemon drops on receipt, before it stores anything:
 	// "public.users.password", "tenant_*.users.password". Default none.
 	ExcludeColumns []string `yaml:"exclude_columns"`
-	// ReviewedColumns lists columns that are stored although they look like secrets, in the form of ExcludeColumns. No
+	// ReviewedColumns lists columns that are sent although they look like secrets, in the form of ExcludeColumns. No
 	// warning calls them secret or personal. Default none.
 	ReviewedColumns []string `yaml:"reviewed_columns,omitempty"`
 	// Slot is the replication slot's name. Default "lanternist".

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/daemon/stores"
+	"github.com/lanternist/lanternist/daemon/sensitive"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/schemas"
 )
@@ -22,7 +22,7 @@ func (m Memory) WithPersonal(c *config.Privacy, registry *schemas.Registry) Memo
 		return m
 	}
 	m.Personal = Personal{Tables: map[uint32][]*row.Schema{}, Renamed: registry.Renames()}
-	rules := stores.PrivacyRules(c)
+	rules := sensitive.PrivacyRules(c)
 	for _, latest := range registry.Tables() {
 		versions := registry.Versions(latest.OID)
 		if slices.ContainsFunc(versions, func(s *row.Schema) bool { return len(rules.Columns(s, registry)) > 0 }) {

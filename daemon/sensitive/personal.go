@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
 	"github.com/lanternist/lanternist/store/privacy"
@@ -18,7 +17,7 @@ func (f family) privacyWarnings(c *config.Privacy, reviewed Columns, versions pr
 	if len(f.tables) < 2 {
 		return nil
 	}
-	rules := stores.PrivacyRules(c)
+	rules := PrivacyRules(c)
 	examined := map[string]bool{} // columns
 	for _, kind := range slices.Sorted(maps.Keys(c.Subjects)) {
 		for _, name := range slices.Sorted(maps.Keys(c.Subjects[kind])) {
@@ -66,4 +65,18 @@ func (f family) usePattern(kind string, t config.Personal) string {
 		entry += ", shared: true"
 	}
 	return fmt.Sprintf("in privacy.subjects.%s, replace the entries of this table by %s: {%s} and restart the daemon", kind, yamlText(f.schema+"."+f.name), entry)
+}
+
+// PrivacyRules returns the personal columns of a privacy section.
+func PrivacyRules(c *config.Privacy) privacy.Rules {
+	rules := privacy.Rules{}
+	for kind, tables := range c.Subjects {
+		rules[kind] = map[string]privacy.Table{}
+		for name, t := range tables {
+			// Without a pattern, shared only ends a warning. It must not change the name of the rules.
+			shared := t.Shared && tablename.HasSchemaPattern(name)
+			rules[kind][name] = privacy.Table{ID: t.ID, Prefix: t.Prefix, Columns: t.Columns, Shared: shared}
+		}
+	}
+	return rules
 }

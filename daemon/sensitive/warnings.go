@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
 	"github.com/lanternist/lanternist/store/privacy"
@@ -35,7 +34,7 @@ func Warnings(cfg *config.Config, tables []*row.Schema, versions privacy.Version
 		}
 	}
 	if cfg.Privacy != nil {
-		warnings = append(warnings, copyWarnings(stores.PrivacyRules(cfg.Privacy), all, reviewed, versions)...)
+		warnings = append(warnings, copyWarnings(PrivacyRules(cfg.Privacy), all, reviewed, versions)...)
 	}
 	return warnings
 }
@@ -58,6 +57,16 @@ func ParseColumns(entries []string) Columns {
 // Has reports whether an entry names a column of a table.
 func (l Columns) Has(s *row.Schema, column string) bool {
 	return slices.ContainsFunc(l[[2]string{s.Name, column}], func(n tablename.Column) bool { return n.MatchesTable(s.Namespace, s.Name) })
+}
+
+// Of returns the columns that the entries name in a table.
+func (l Columns) Of(s *row.Schema) (names []string) {
+	for key := range l {
+		if key[0] == s.Name && l.Has(s, key[1]) {
+			names = append(names, key[1])
+		}
+	}
+	return names
 }
 
 // describe names a column of the first table, and counts the other tables.

@@ -4,10 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/sensitive"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/tablename"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/erasure"
 	"github.com/lanternist/lanternist/store/journal"
@@ -31,7 +30,8 @@ type Sealing struct {
 // openSealing opens the keys. They are in the control store in a cluster, with a journal in Postgres, and after they
 // were once copied there. Otherwise they are in their folder.
 func openSealing(ctx context.Context, s *Stores) error {
-	s.withheld = &withholding{registry: s.Registry, excludes: func(*row.Schema, *row.Column) bool { return false }}
+	s.withheld = &withholding{registry: s.Registry}
+	s.withheld.now.Store(&columnList{cfg: s.cfg, secrets: sensitive.SecretsOf(s.cfg), excludes: func(*row.Schema, *row.Column) bool { return false }})
 	s.Sealing.Schemas = s.withheld
 	c := s.cfg.Privacy
 	if err := ReadExclusions(ctx, s); err != nil || c == nil {
@@ -49,7 +49,7 @@ func openSealing(ctx context.Context, s *Stores) error {
 	if err != nil {
 		return err
 	}
-	opened.Rules = PrivacyRules(c)
+	opened.Rules = sensitive.PrivacyRules(c)
 	opened.Sealer = privacy.NewSealer(opened.Rules, opened.Keys, s.Registry)
 	opened.Schemas = journal.WithSealer(s.withheld, opened.Sealer)
 	s.Sealing = opened
@@ -103,18 +103,4 @@ func (s Sealing) recordKeyFolder(ctx context.Context, kv control.Store) error {
 		return err
 	}
 	return kv.Put(ctx, keys.Record, []byte(s.Keys.ID()))
-}
-
-// PrivacyRules returns the personal columns of a privacy section.
-func PrivacyRules(c *config.Privacy) privacy.Rules {
-	rules := privacy.Rules{}
-	for kind, tables := range c.Subjects {
-		rules[kind] = map[string]privacy.Table{}
-		for name, t := range tables {
-			// Without a pattern, shared only ends a warning. It must not change the name of the rules.
-			shared := t.Shared && tablename.HasSchemaPattern(name)
-			rules[kind][name] = privacy.Table{ID: t.ID, Prefix: t.Prefix, Columns: t.Columns, Shared: shared}
-		}
-	}
-	return rules
 }

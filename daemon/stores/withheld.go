@@ -2,26 +2,49 @@ package stores
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"reflect"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/lanternist/lanternist/cdc/ingest"
+	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/sensitive"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/projectors/audit"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/views/starter"
 )
 
-// keyStripped has the IDs of the definitions whose withheld values no dead letter of an event repeats.
-const keyStripped = "engine/stripped-definitions"
+// The keys of what no dead letter of an event repeats.
+const (
+	keyStripped        = "engine/stripped-definitions" // the IDs of the definitions with withheld values
+	keyStrippedSecrets = "engine/stripped-secrets"     // the secrets that are stored
+)
 
 // withholding has the definitions with which stored events are read. A column that is excluded now, or is a secret that
-// is no longer stored, is row.Column.Withheld in all of them.
+// is no longer stored, is row.Column.Withheld in all of them. Any other secret is row.Column.Secret.
 type withholding struct {
 	registry *schemas.Registry
+	now      atomic.Pointer[columnList]
+}
+
+// columnList decides which columns leave the daemon.
+type columnList struct {
+	cfg      *config.Config
+	secrets  sensitive.Secrets
+	entries  sensitive.Columns // of source.exclude_columns
 	excludes func(*row.Schema, *row.Column) bool
-	cached   sync.Map // by a definition and the latest one of its table
+	cached   sync.Map // of *reading, by a definition and the latest one of its table
+}
+
+// reading is how a definition is read.
+type reading struct {
+	schema            *row.Schema
+	excluded, secrets []string // names of columns, which need not be stored
 }
 
 // Schema implements journal.Schemas.
@@ -30,71 +53,175 @@ func (w *withholding) Schema(id uint32) (*row.Schema, bool) {
 	if !ok {
 		return nil, false
 	}
-	latest, _ := w.registry.Latest(s.OID)
-	as, ok := w.cached.Load([2]*row.Schema{s, latest})
-	if !ok {
-		as, _ = w.cached.LoadOrStore([2]*row.Schema{s, latest}, w.withhold(s))
-	}
-	return as.(*row.Schema), true
+	return w.read(s).schema, true
 }
 
-// withhold returns a copy of s with its withheld columns, or s itself if it stores none of them.
-func (w *withholding) withhold(s *row.Schema) *row.Schema {
-	versions, latest := w.registry.Era(s)
-	as := *s
-	as.Columns = slices.Clone(s.Columns)
-	for i := range as.Columns {
-		c, table, now := &as.Columns[i], s, &s.Columns[i]
+func (w *withholding) read(s *row.Schema) *reading {
+	list := w.now.Load()
+	latest, _ := w.registry.Latest(s.OID)
+	as, ok := list.cached.Load([2]*row.Schema{s, latest})
+	if !ok {
+		as, _ = list.cached.LoadOrStore([2]*row.Schema{s, latest}, list.apply(s, w.registry))
+	}
+	return as.(*reading)
+}
+
+// apply returns the reading of s. That has s itself if s stores no withheld or secret column.
+func (l *columnList) apply(s *row.Schema, registry *schemas.Registry) *reading {
+	versions, latest := registry.Era(s)
+	if !registry.Ended(s) {
+		versions = append(registry.Lineage(s.OID), versions...)
+	}
+	r := &reading{schema: l.secrets.Mark([]*row.Schema{s}, versions...)[0], excluded: l.entries.Of(s)}
+	for i := range s.Columns {
+		c, table, now := &r.schema.Columns[i], s, &s.Columns[i]
+		if slices.Contains(s.Key, i) {
+			continue
+		}
 		if at, _ := latest.Locate(c); at >= 0 {
 			table, now = latest, &latest.Columns[at]
 		}
-		if slices.Contains(s.Key, i) || c.Unused() && starter.IsSecret(s, *c) {
+		excluded := l.excludes(table, now)
+		if excluded {
+			r.excluded = append(r.excluded, c.Name)
+		} else if l.secrets.Has(c, versions) {
+			r.secrets = append(r.secrets, c.Name)
+		}
+		if c.Unused() && starter.IsSecret(s, *c) {
 			continue
 		}
-		if c.Withheld = w.excludes(table, now) || now.Unused() && starter.WasSecret(now, versions); c.Withheld {
+		if c.Withheld = excluded || now.Unused() && starter.WasSecret(now, versions); c.Withheld {
 			c.Switches, c.Missing = c.Switches|1, nil
 		}
 	}
-	if slices.Equal(as.Columns, s.Columns) {
-		return s
+	if slices.Equal(r.schema.Columns, s.Columns) {
+		r.schema = s
 	}
-	return &as
+	return r
+}
+
+// InEvents returns the definition that the events of a registered one have.
+func (s *Stores) InEvents(table *row.Schema) *row.Schema {
+	if as, ok := s.withheld.Schema(table.ID); ok {
+		return as
+	}
+	return table
+}
+
+// Excluded returns the names that the excluded columns of a table have in a registered definition, or in the settings.
+func (s *Stores) Excluded(table *row.Schema) []string { return s.withheld.read(table).excluded }
+
+// Definitions returns all registered definitions.
+func (s *Stores) Definitions() (all []*row.Schema) {
+	for _, table := range s.Registry.Tables() {
+		all = append(all, s.Registry.Versions(table.OID)...)
+	}
+	return all
+}
+
+// Withheld returns the excluded and the secret columns of all tables, under all their names.
+func (s *Stores) Withheld() audit.Withheld {
+	all, definitions := audit.Withheld{}, s.Definitions()
+	for _, table := range definitions {
+		r := s.withheld.read(table)
+		for _, name := range slices.Concat(r.excluded, r.secrets) {
+			all[audit.Column{Of: table.QualifiedName(), Name: name}] = nil
+		}
+	}
+	for _, table := range definitions {
+		of := table.QualifiedName()
+		for _, c := range s.withheld.read(table).schema.Columns {
+			if sent, ok := all[audit.Column{Of: of, Name: c.Name}]; ok && !c.Omitted() {
+				all[audit.Column{Of: of, Name: c.Name}] = append(sent, table.Version)
+			}
+		}
+	}
+	return all
+}
+
+// Review puts the reviewed columns of a configuration in force, also for stored events.
+func (s *Stores) Review(cfg *config.Config) {
+	was, secrets := s.withheld.now.Load(), sensitive.SecretsOf(cfg)
+	s.withheld.now.Store(&columnList{cfg: cfg, secrets: secrets, entries: was.entries, excludes: was.excludes})
+	if s.Journal != nil && !reflect.DeepEqual(secrets, was.secrets) {
+		s.Journal.Forget()
+	}
 }
 
 // ReadExclusions applies source.exclude_columns, with the columns that it has matched so far, to stored events. Nothing
 // may read those meanwhile.
 func ReadExclusions(ctx context.Context, s *Stores) error {
-	if s.withheld == nil || len(s.cfg.Source.ExcludeColumns) == 0 {
+	if s.withheld == nil {
 		return nil
 	}
+	was := s.withheld.now.Load()
+	entries := was.cfg.Source.ExcludeColumns
+	if len(entries)+len(was.entries) == 0 {
+		return nil
+	}
+	next := &columnList{cfg: was.cfg, secrets: was.secrets, entries: sensitive.ParseColumns(entries)}
 	memory, err := ingest.ReadColumnMemory(ctx, s.Control)
 	if err == nil {
-		s.withheld.excludes, err = memory.Excludes(s.cfg.Source.ExcludeColumns, s.Registry.Ended)
+		next.excludes, err = memory.Excludes(entries, s.Registry.Ended)
+		s.withheld.now.Store(next)
 	}
-	s.withheld.cached.Clear()
 	return err
 }
 
-// ForgetWithheld removes the values of newly withheld columns from the journal's memory, and from the payloads and
-// reasons of the dead letters of events.
+// ForgetWithheld removes the values of newly withheld and secret columns from the journal's memory, and from the payloads
+// and reasons of the dead letters of events.
 func ForgetWithheld(ctx context.Context, s *Stores) error {
+	strip := func([]string) error {
+		s.Journal.Forget()
+		_, err := s.Letters.Strip(ctx, func(l *deadletter.Letter) bool { return l.Generation == 0 })
+		return err
+	}
 	var ids []uint32
-	for _, table := range s.Registry.Tables() {
-		for _, stored := range s.Registry.Versions(table.OID) {
-			read, _ := s.Sealing.Schemas.Schema(stored.ID)
-			if !slices.EqualFunc(read.Columns, stored.Columns, func(a, b row.Column) bool { return a.Unused() == b.Unused() }) {
-				ids = append(ids, stored.ID)
+	var secrets []string
+	for _, stored := range s.Definitions() {
+		read := s.InEvents(stored)
+		if !slices.EqualFunc(read.Columns, stored.Columns, func(a, b row.Column) bool { return a.Unused() == b.Unused() }) {
+			ids = append(ids, stored.ID)
+		}
+		for _, c := range read.Columns {
+			if c.Secret && !c.Withheld {
+				secrets = append(secrets, stored.QualifiedName()+"."+c.Name)
 			}
 		}
+	}
+	if err := s.OnNew(ctx, keyStrippedSecrets, secrets, strip); err != nil {
+		return err
 	}
 	slices.Sort(ids)
 	done, _, err := s.Control.Get(ctx, keyStripped)
 	if err != nil || len(ids) == 0 || string(done) == fmt.Sprint(ids) {
 		return err
 	}
-	s.Journal.Forget()
-	if _, err := s.Letters.Strip(ctx, func(l *deadletter.Letter) bool { return l.Generation == 0 }); err != nil {
+	if err := strip(nil); err != nil {
 		return err
 	}
 	return s.Control.Put(ctx, keyStripped, fmt.Append(nil, ids))
+}
+
+// OnNew calls do with the names that the control store lacks under a key, if there are any. Then it stores the names.
+func (s *Stores) OnNew(ctx context.Context, key string, names []string, do func(added []string) error) error {
+	var done []string
+	text, found, err := s.Control.Get(ctx, key)
+	if err == nil && found {
+		err = json.Unmarshal(text, &done)
+	}
+	if err != nil {
+		return fmt.Errorf("read %s: %w", key, err)
+	}
+	if names = slices.Compact(slices.Sorted(slices.Values(names))); slices.Equal(names, done) {
+		return nil
+	}
+	isDone := func(name string) bool { _, has := slices.BinarySearch(done, name); return has }
+	if added := slices.DeleteFunc(slices.Clone(names), isDone); len(added) > 0 {
+		if err := do(added); err != nil {
+			return err
+		}
+	}
+	text, _ = json.Marshal(names) // they are texts
+	return s.Control.Put(ctx, key, text)
 }

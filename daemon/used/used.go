@@ -1,5 +1,5 @@
 // Package used computes which columns a deployment stores: all but the secrets that no file reads, or with
-// source.columns: used only those that files need.
+// source.columns: used only those that files need. Package sensitive decides which of them are in events.
 package used
 
 import (
@@ -13,9 +13,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/daemon/sensitive"
-	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
 	"github.com/lanternist/lanternist/schemas"
@@ -27,9 +25,8 @@ import (
 // Readers has what reads tables besides views.
 type Readers struct {
 	list     []reader
-	outboxes config.Outboxes
 	privacy  privacy.Rules
-	reviewed sensitive.Columns
+	secrets  sensitive.Secrets
 	onlyUsed bool
 }
 
@@ -44,7 +41,7 @@ var comment = regexp.MustCompile(`(?m)(^|\s)# .*`)
 
 // ReadersOf reads the files of a configuration. One with errors, which are reported elsewhere, adds nothing.
 func ReadersOf(cfg *config.Config) Readers {
-	r := Readers{outboxes: cfg.Events.Outbox, reviewed: sensitive.ParseColumns(cfg.Source.ReviewedColumns), onlyUsed: cfg.Source.Columns == config.ColumnsUsed}
+	r := Readers{secrets: sensitive.SecretsOf(cfg), onlyUsed: cfg.Source.Columns == config.ColumnsUsed}
 	declared, _ := events.DeclaredRules(cfg)
 	processes, _ := events.DeclaredProcesses(cfg)
 	files, _ := cfg.Texts.Processes.OrRead(cfg.ProcessFiles)
@@ -73,7 +70,7 @@ func ReadersOf(cfg *config.Config) Readers {
 		r.list = append(r.list, reader{types: []string{"*"}})
 	}
 	if cfg.Privacy != nil {
-		r.privacy = stores.PrivacyRules(cfg.Privacy)
+		r.privacy = sensitive.PrivacyRules(cfg.Privacy)
 	}
 	return r
 }
@@ -92,16 +89,10 @@ func (r reader) reads(s *row.Schema) bool {
 	return slices.Contains(r.tables, s.QualifiedName())
 }
 
-// isWhole reports whether a table is the daemon's own, or an outbox.
-func (r Readers) isWhole(s *row.Schema) bool {
-	return s.Namespace == "lanternist" || folds.Owns(s.OID) || tablename.IsLedger(s.Name) ||
-		slices.ContainsFunc(r.outboxes, func(o config.Outbox) bool { return o.Table == s.QualifiedName() })
-}
-
 // MayOmit reports whether one of the tables has a column that is not stored, or may cease to be.
 func (r Readers) MayOmit(tables []*row.Schema) bool {
 	return r.onlyUsed || slices.ContainsFunc(tables, func(s *row.Schema) bool {
-		return !r.isWhole(s) && (len(Omitted(s)) > 0 || len(starter.SecretColumns(s)) > 0)
+		return !r.secrets.IsWhole(s) && (len(Omitted(s)) > 0 || len(starter.SecretColumns(s)) > 0)
 	})
 }
 
@@ -115,28 +106,28 @@ func (r Readers) With(list []*views.View, registry *schemas.Registry, coming ...
 		if registry != nil {
 			versions, names = registry, append(names, registry.Lineage(s.OID)...)
 		}
-		if slices.ContainsFunc(names, r.isWhole) {
+		if slices.ContainsFunc(names, r.secrets.IsWhole) {
 			return nil, false
 		}
 		readers := slices.DeleteFunc(slices.Clone(r.list), func(one reader) bool { return !slices.ContainsFunc(names, one.reads) })
 		partial, ids := r.onlyUsed && len(readers) == 0, r.privacy.IDColumns(s, versions)
 		return func(c *row.Column) bool {
-			return !partial && (!starter.WasSecret(c, names) || r.declare(c, names, readers) || slices.Contains(r.privacy.Columns(s, versions), c.Name)) ||
+			return !partial && (!r.secrets.Has(c, names) || isNamed(c, names, readers) || slices.Contains(r.privacy.Columns(s, versions), c.Name)) ||
 				ofViews.has(s, c) || slices.Contains(ids, c.Name) ||
 				slices.ContainsFunc(coming, func(d *views.Definition) bool { return d.MayRead(s, c.Name) })
 		}, partial
 	}
 }
 
-// declare reports whether source.reviewed_columns or one of some readers has a name of a column.
-func (r Readers) declare(c *row.Column, versions []*row.Schema, readers []reader) bool {
+// isNamed reports whether one of some readers has a name of a column.
+func isNamed(c *row.Column, versions []*row.Schema, readers []reader) bool {
 	return slices.ContainsFunc(versions, func(s *row.Schema) bool {
 		at, _ := s.Locate(c)
 		if at < 0 {
 			return false
 		}
 		word := regexp.MustCompile(`(^|\W)` + regexp.QuoteMeta(strings.ToValidUTF8(s.Columns[at].Name, "?")) + `(\W|$)`)
-		return r.reviewed.Has(s, s.Columns[at].Name) || slices.ContainsFunc(readers, func(one reader) bool { return word.MatchString(one.text) })
+		return slices.ContainsFunc(readers, func(one reader) bool { return word.MatchString(one.text) })
 	})
 }
 

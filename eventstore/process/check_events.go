@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/sqlvalue"
+	"github.com/lanternist/lanternist/projectors/envelopes"
 )
 
 // changeMembers are the members of the data of a table's event.
@@ -60,7 +61,8 @@ func (p *Process) CheckEvents(tables []*row.Schema) (all []diag.Problem) {
 	return all
 }
 
-// Refusals returns the keys and comparisons that treat the columns of tables otherwise than SQL does.
+// Refusals returns the keys and comparisons that treat the columns of tables otherwise than SQL does, and
+// the expressions that read a column that is row.Column.Secret.
 func (p *Process) Refusals(tables []*row.Schema) (all []diag.Problem) {
 	for _, typ := range p.Types() {
 		of := findTableEvent(tables, typ)
@@ -72,6 +74,11 @@ func (p *Process) Refusals(tables []*row.Schema) (all []diag.Problem) {
 		}
 		for _, e := range p.readersOf(typ) {
 			all = append(all, p.checkComparisons(e, "data", of.table)...)
+			for _, path := range e.MemberPaths("data") {
+				if len(path) > 1 && slices.ContainsFunc(of.table.Columns, func(c row.Column) bool { return c.Secret && c.Name == path[1] }) {
+					all = append(all, p.Problemf(e.Line, "%s: %v", e.What, envelopes.SecretError(path[1])))
+				}
+			}
 		}
 		if typ == p.Start {
 			all = append(all, p.checkComparedState(of.table)...)

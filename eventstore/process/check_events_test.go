@@ -26,7 +26,7 @@ steps:
 func TestCheckEvents(t *testing.T) {
 	const changed = "data.before.total != data.after.total"
 	tables := []*row.Schema{{Namespace: "public", Name: "orders", Columns: []row.Column{
-		{Name: "id", Type: row.Type{Name: "numeric", Class: row.Numeric}}, {Name: "total"}, {Name: "gift"},
+		{Name: "id", Type: row.Type{Name: "numeric", Class: row.Numeric}}, {Name: "total"}, {Name: "gift"}, {Name: "token", Secret: true},
 		{Name: "email", Type: row.Type{Name: "public.citext", Class: row.String}},
 		{Name: "note", Type: row.Type{Name: "text", Class: row.String, Collation: row.Collation{Locale: "en_US.UTF-8"}}},
 		{Name: "rank", Type: row.Type{Name: "public.rank", Class: row.Enum, Labels: "low\x00high\x00"}},
@@ -45,6 +45,7 @@ func TestCheckEvents(t *testing.T) {
 		{"orders.", "order.", ""},
 		{changed, "data.after.rank >= 'high'", "p.yaml:6: on.orders.updated.when: data.after.rank (public.rank) is compared by its bytes"},
 		{changed, "data.after.rank == 'high' && data.after.note != '' && data.after.id > 5", ""},
+		{changed, "data.after.token != null", "p.yaml:6: on.orders.updated.when: column token looks like a secret"},
 		{changed, "data.after.email == 'ANN'", "data.after.email (public.citext) is compared by its bytes"},
 		{changed, "data.after.email != data.before.email && data.after.email != null", ""},
 		{"when: state.gift", "when: state.note < 'b'", "p.yaml:9: steps.charge.when: state.note (text) is compared by its bytes"},

@@ -33,6 +33,7 @@ type sourceRoutes struct {
 	log      *slog.Logger
 	mirror   *mirror.Mirror
 	personal func(*row.Schema) []string
+	inEvents func(*row.Schema) *row.Schema // may be nil
 	views    *Views
 }
 
@@ -57,7 +58,7 @@ type sourcesBody struct {
 type sourceRow struct {
 	Table    string          `json:"table"`
 	Key      []string        `json:"key"`
-	Values   json.RawMessage `json:"values" doc:"The columns that the view uses."`
+	Values   json.RawMessage `json:"values" doc:"The columns that the view uses, except for secrets."`
 	Fields   []string        `json:"fields,omitempty" doc:"The places in the document that the row contributes to: items[0].qty."`
 	Personal []string        `json:"personal,omitempty" doc:"The columns of the table that have personal data."`
 }
@@ -122,9 +123,23 @@ func (s *sourceRoutes) compose(ctx context.Context, body *sourcesBody, snapshot 
 	}
 	body.Offset, body.Document, body.More = snapshot.Progress().Offset, doc.Body, len(origins) > maxSourceRows
 	for _, o := range origins[:min(len(origins), maxSourceRows)] {
-		body.Rows = append(body.Rows, sourceRow{Table: o.Table.QualifiedName(), Key: o.Key, Values: o.Values, Fields: o.Fields, Personal: s.personal(o.Table)})
+		body.Rows = append(body.Rows, sourceRow{Table: o.Table.QualifiedName(), Key: o.Key, Values: s.withoutSecrets(o), Fields: o.Fields, Personal: s.personal(o.Table)})
 	}
 	return nil
+}
+
+// withoutSecrets returns those values of a row that its events have, too.
+func (s *sourceRoutes) withoutSecrets(o views.Origin) []byte {
+	if s.inEvents == nil {
+		return o.Values
+	}
+	table := s.inEvents(o.Table)
+	return jsonscan.Rewrite(o.Values, func(name string, value []byte) []byte {
+		if at := table.Column(name); at >= 0 && table.Columns[at].Omitted() {
+			return nil
+		}
+		return value
+	})
 }
 
 // compare reads a document from the one sink of v, and compares it with the composed one.

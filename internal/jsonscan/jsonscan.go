@@ -1,5 +1,5 @@
 // Package jsonscan reads JSON from left to right, without decoding it and without allocations. Same and Diff compare
-// two documents; they do decode them.
+// two documents; they do decode them. Rewrite makes a copy.
 //
 // It does not validate. With invalid JSON its results mean nothing, but it does not panic, and a loop over More ends.
 package jsonscan
@@ -7,6 +7,7 @@ package jsonscan
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 )
 
 // Scanner is a position in a JSON text.
@@ -138,4 +139,30 @@ func AppendCompact(dst, text []byte) []byte {
 		}
 	}
 	return append(dst, text[from:]...)
+}
+
+// Rewrite returns an object or a list with the values that replace returns for its own. It leaves out those for which
+// that is nil. An element of a list has the name "". Any other text is returned as it is.
+func Rewrite(text []byte, replace func(name string, value []byte) []byte) []byte {
+	s := New(text)
+	first := s.Peek()
+	if first != '{' && first != '[' {
+		return text
+	}
+	out := []byte{first}
+	for s.Enter(); s.More(); {
+		var member []byte
+		var name string
+		if first == '{' {
+			member = s.Name()
+			name, member = string(Text(member)), append(slices.Clip(member), ':')
+		}
+		if value := replace(name, s.Value()); value != nil {
+			if len(out) > 1 {
+				out = append(out, ',')
+			}
+			out = append(append(out, member...), value...)
+		}
+	}
+	return append(out, first+2) // the closing bracket of both kinds
 }

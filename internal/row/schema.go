@@ -95,6 +95,8 @@ type Column struct {
 	Switches int `json:"switches,omitempty"`
 	// Withheld reports that the column is Unused for readers, although stored rows may have its values.
 	Withheld bool `json:"-"`
+	// Secret reports that rows have the column's values for views and conditions, and that no event may show them.
+	Secret bool `json:"-"`
 }
 
 // Schema is one version of a table's definition. It is immutable once shared.

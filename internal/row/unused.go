@@ -3,6 +3,9 @@ package row
 // Unused reports whether rows of the column's definition have a null in place of its value.
 func (c *Column) Unused() bool { return c.Switches%2 == 1 }
 
+// Omitted reports whether events lack the column.
+func (c *Column) Omitted() bool { return c.Secret || c.Unused() }
+
 // Keeps reports whether rows of s have the values of c, a stored column of a later definition. They do not if the column
 // was unused in between, because its updates were dropped then.
 func (s *Schema) Keeps(c *Column) bool {

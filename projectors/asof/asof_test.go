@@ -19,6 +19,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror/copies"
@@ -369,6 +370,11 @@ func TestOpen(t *testing.T) {
 	check(t, again.CleanUp(t.Context()))
 	if len(whole) != 1 || whole[0].Name != "then" || whole[0].View != "order" || whole[0].LSN != w.lsn || whole[0].Definition.Name() != "then" || w.store.info == nil {
 		t.Fatalf("opened are %+v", whole)
+	}
+	excluding := w.Parts
+	excluding.Excluded = func(s *row.Schema) []string { return []string{s.Columns[1].Name} }
+	if opened, err := New(w.cfg, excluding, w.log).Open(t.Context()); err != nil || len(opened) != 0 {
+		t.Errorf("with an excluded column, opened are %v, %v", opened, err)
 	}
 	for _, state := range []State{Making, Dropping} {
 		r := whole[0].Record

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/faultpoint"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
@@ -34,6 +35,13 @@ func (s *Service) Open(ctx context.Context) ([]*View, error) {
 			continue
 		}
 		v, err := s.assemble(r)
+		if err == nil && s.Excluded != nil {
+			v.Definition.EachColumn(func(_ string, table *row.Schema, c *row.Column) {
+				if slices.Contains(s.Excluded(table), c.Name) {
+					err = fmt.Errorf("it reads %s.%s, which is excluded", table.QualifiedName(), c.Name)
+				}
+			})
+		}
 		if err != nil {
 			// Other views do not depend on this one, so it is left out.
 			s.log.Error("view as of a moment cannot be read", "name", r.Name, "error", err, "hint", "lanternist rebuild --drop "+r.Name)

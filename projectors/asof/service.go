@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/control"
@@ -72,6 +73,9 @@ type Parts struct {
 	// Stores returns the stores of a view in the given sinks. If sinks is nil, these are the sinks that a new view goes
 	// to. It is called once for each view and process.
 	Stores func(v *views.View, sinks []string) (map[string]sink.Store, error)
+
+	// Excluded returns the names of the columns of a definition that are excluded now. Optional.
+	Excluded func(*row.Schema) []string
 
 	// The following are needed for making views.
 

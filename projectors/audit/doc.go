@@ -11,7 +11,7 @@
 //   - An event with personal data is stored with the names of the subjects, and with a copy without the data. An
 //     erasure replaces the event by this copy, with a higher version. So no late write and no replay brings the data
 //     back.
-//   - An event is read as it was written, to the byte.
+//   - An event is read as it was written, to the byte, except for the columns that are withheld since.
 //
 // Package stream stores the position of the projector. It also decides what happens to events that Elasticsearch
 // refuses, and when they are tried again.

@@ -19,6 +19,7 @@ import (
 // The last two are only there if the event has personal data.
 type document struct { // the members that are read
 	Event   json.RawMessage `json:"event"`
+	Table   string          `json:"table"`
 	Persons []string        `json:"persons"`
 	Erased  json.RawMessage `json:"erased"`
 }

@@ -147,7 +147,7 @@ func (x *Index) expunge(ctx context.Context) (left int64, err error) {
 	return x.replaced(ctx)
 }
 
-// replaced returns how many replaced documents are still in Elasticsearch's files. Only erasures replace documents.
+// replaced returns how many replaced documents are still in Elasticsearch's files. Only Erase and Withhold replace them.
 func (x *Index) replaced(ctx context.Context) (int64, error) {
 	var stats struct {
 		All struct {

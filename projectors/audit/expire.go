@@ -64,7 +64,7 @@ func (x *Index) Run(ctx context.Context, log *slog.Logger) error {
 
 // settle makes Elasticsearch rewrite its files if they have what was erased.
 func (x *Index) settle(ctx context.Context, log *slog.Logger) error {
-	if x.Sealer == nil {
+	if x.Sealer == nil && (x.Withheld == nil || len(x.Withheld()) == 0) {
 		return nil
 	}
 	before, err := x.replaced(ctx)

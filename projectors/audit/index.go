@@ -29,6 +29,8 @@ type Parts struct {
 	Sealer *privacy.Sealer
 	// Erased is a Translator of events without personal data, as Sealer.Without returns them. Required with Sealer.
 	Erased *envelopes.Translator
+	// Withheld returns the columns that no event may have now. Default none.
+	Withheld func() Withheld
 }
 
 // Index is the events in Elasticsearch. It is safe for concurrent use.

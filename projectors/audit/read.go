@@ -46,11 +46,16 @@ func (x *Index) Read(ctx context.Context, q Query) ([]event.Envelope, envelopes.
 	}
 	next := envelopes.Upto(q.Upto)
 	events := make([]event.Envelope, 0, len(found.Hits))
+	var stripped stripper
+	if x.Withheld != nil {
+		stripped.withheld = x.Withheld()
+	}
 	for _, hit := range found.Hits {
 		e, err := hit.envelope()
 		if err != nil {
 			return nil, q.After, err
 		}
+		stripped.strip(&e, hit.Source.Table) // Withhold may not have reached it, or the index was restored
 		if n := len(events); n > 0 && events[n-1].Place == e.Place {
 			continue // it is in two indices, because their period was changed
 		}
@@ -123,9 +128,11 @@ type hits struct {
 }
 
 type hit struct {
-	Index  string   `json:"_index"`
-	ID     string   `json:"_id"`
-	Source document `json:"_source"`
+	Index   string          `json:"_index"`
+	ID      string          `json:"_id"`
+	Source  document        `json:"_source"`
+	Version event.Offset    `json:"_version"` // only if the search asks for it
+	Sort    json.RawMessage `json:"sort"`
 }
 
 func (h *hit) envelope() (event.Envelope, error) {

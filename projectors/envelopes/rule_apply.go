@@ -113,7 +113,7 @@ func variablesOf(ev *event.Event) map[string]any {
 func (t *Translator) apply(ctx context.Context, c *compiledRule, ev *event.Event, variables map[string]any) (event.Envelope, bool, error) {
 	e := event.Envelope{Type: c.Event, Version: c.Version}
 	if c.when != nil {
-		if holds, err := c.when.holds(ctx, variables); !holds || err != nil {
+		if holds, err := c.when.holds(ctx, withSecrets(ev, variables)); !holds || err != nil {
 			return e, false, wrap("when", err)
 		}
 	}

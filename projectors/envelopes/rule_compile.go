@@ -47,7 +47,9 @@ func (r *Rule) compile(versions tableVersions) (*compiledRule, []ruleMistake) {
 		mistakes = append(mistakes, found...)
 		return p
 	}
-	c.when = optional(r.when, "when", types.BoolKind, "true or false")
+	if c.when = optional(r.when, "when", types.BoolKind, "true or false"); c.when != nil {
+		c.when.secrets = nil // a condition sends no value
+	}
 	c.subject = optional(r.subject, "subject", types.StringKind, "a text")
 	var found []ruleMistake
 	c.data, found = s.template(&r.data, "data")

@@ -48,6 +48,7 @@ type program struct {
 	typ      *cel.Type
 	warnings []ruleMistake
 	refusals []ruleMistake // comparisons that cannot give the result of SQL
+	secrets  []ruleMistake // columns whose values must not be in an event
 	tests    []columnTest
 	// An expression that only names a column gets its exact value, from here.
 	column   *placedColumn
@@ -75,6 +76,12 @@ func (s *scope) compile(e expression, what string) (*program, []ruleMistake) {
 	for _, refusal := range compiled.Findings().Impossible {
 		p.refusals = append(p.refusals, ruleMistake{e.line + refusal.Line, what + ": " + refusal.String()})
 	}
+	ast.PreOrderVisit(compiled.Tree(), ast.NewExprVisitor(func(x ast.Expr) {
+		of := x.AsSelect()
+		if v, ok := s.rows[of.Operand().AsIdent()]; ok && !of.IsTestOnly() && v.column(of.FieldName()).isSecretIn(v.then) {
+			p.secrets = append(p.secrets, ruleMistake{e.line, what + ": " + SecretError(of.FieldName()).Error()})
+		}
+	}))
 	if root := compiled.Tree(); root.Kind() == ast.SelectKind && !root.AsSelect().IsTestOnly() {
 		variable, member := expr.Selection(root)
 		if v, ok := s.rows[variable]; ok {
@@ -133,7 +140,7 @@ func (p *program) eval(ctx context.Context, variables expr.Variables) (expr.Resu
 // appendJSON appends the value of the expression as JSON.
 func (p *program) appendJSON(ctx context.Context, dst []byte, variables expr.Variables) ([]byte, error) {
 	if p.column != nil {
-		if r, ok := variables[p.variable].(*rowValue); ok {
+		if r, ok := variables[p.variable].(*rowValue); ok && !p.column.isSecretIn(r.schema) {
 			if value := p.column.value(r); value.Kind != row.Unchanged {
 				return appendValue(dst, &p.column.typ, value), nil
 			}

@@ -76,6 +76,9 @@ func (t *rowTypes) FindStructFieldType(name, member string) (*types.FieldType, b
 			if !ok {
 				return types.NullValue, nil // a column of a row that is not there, such as that before an insert
 			}
+			if c.isSecretIn(r.schema) {
+				return nil, SecretError(member)
+			}
 			value := c.value(r)
 			if value.Kind == row.Unchanged {
 				return nil, fmt.Errorf("column %s is not known: the row changed before its table was loaded, or while the column was unused", member)
@@ -148,6 +151,10 @@ func (v tableVersions) column(name string) *placedColumn {
 	return nil
 }
 
+func (c *placedColumn) isSecretIn(s *row.Schema) bool {
+	return c != nil && c.at >= 0 && s.Columns[c.at].Secret
+}
+
 func (c *placedColumn) value(r *rowValue) row.Value {
 	switch {
 	case c.at < 0:
@@ -186,7 +193,7 @@ func (r *rowValue) AppendJSON(dst []byte) ([]byte, error) {
 	for i := range r.schema.Columns {
 		c := &r.schema.Columns[i]
 		value := (&placedColumn{at: i}).value(r)
-		if value.Kind == row.Unchanged {
+		if value.Kind == row.Unchanged || c.Secret {
 			continue
 		}
 		if dst[len(dst)-1] != '{' {

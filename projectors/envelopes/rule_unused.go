@@ -2,11 +2,13 @@ package envelopes
 
 import (
 	"fmt"
+	"slices"
 
 	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/types"
 
+	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views/starter"
 )
@@ -38,9 +40,28 @@ func checkStored(value any, column string) error {
 	for i := 0; ok && i < len(r.schema.Columns); i++ {
 		c := &r.schema.Columns[i]
 		lacks := c.Switches > 0 && (c.Unused() || r.values[i].Kind == row.Unchanged)
-		if lacks && (column == c.Name || column == "" && !c.Withheld && !starter.IsSecret(r.schema, *c)) {
+		if lacks && (column == c.Name || column == "" && !c.Withheld && !c.Secret && !starter.IsSecret(r.schema, *c)) {
 			return fmt.Errorf("column %s is not known: it was unused before this change", c.Name)
 		}
 	}
 	return nil
+}
+
+// SecretError returns the error of an expression that needs the value of a secret column in an event.
+func SecretError(column string) error {
+	return fmt.Errorf("column %s looks like a secret, so no event has it; to send it, add it to source.reviewed_columns", column)
+}
+
+// withSecrets returns the variables of a change for a condition, which may read secret columns.
+func withSecrets(ev *event.Event, variables map[string]any) map[string]any {
+	if !slices.ContainsFunc(ev.Schema.Columns, func(c row.Column) bool { return c.Secret }) {
+		return variables
+	}
+	open := *ev
+	open.Schema = new(*ev.Schema)
+	open.Schema.Columns = slices.Clone(ev.Schema.Columns)
+	for i := range open.Schema.Columns {
+		open.Schema.Columns[i].Secret = false
+	}
+	return variablesOf(&open)
 }

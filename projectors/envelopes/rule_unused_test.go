@@ -32,3 +32,29 @@ func TestRuleFailsOnlyForTheColumnsThatWereUnused(t *testing.T) {
 		}
 	}
 }
+
+func TestRuleSendsNoSecret(t *testing.T) {
+	marked := new(*orders)
+	marked.Columns = slices.Clone(orders.Columns)
+	marked.Columns[2].Secret = true
+	change := update(marked, []any{1, 7, "hush-1", nil}, []any{1, 7, "hush-2", nil})
+	for text, want := range map[string]struct{ made, refused bool }{
+		"when: after.status != before.status\ndata: after":                            {made: true},
+		"data: {a: has(after.status), b: \"'status' in changed\"}":                    {made: true},
+		"data: {a: after.status}":                                                     {refused: true},
+		"subject: before.status + 'x'\ndata: {a: after.id}":                           {refused: true},
+		"data: {a: '[after].map(r, r.status)'}":                                       {},
+		"data: {a: after.id}\nwith: {b: {rows: public.orders, on: {status: status}}}": {made: true},
+	} {
+		cfg := envelopes.Config{Rules: rules(t, "event: order.seen\non: {public.orders: update}\n"+text)}
+		got := said(t, cfg, tables{marked}, transaction(1, change))
+		if refusals := cfg.Rules[0].Refusals([]*row.Schema{marked}); (len(got) == 2) != want.made || (len(refusals) > 0) != want.refused {
+			t.Errorf("%s: %d events, %s, refusals %v", text, len(got), got[0].Metadata, refusals)
+		}
+		for _, e := range got {
+			if sent := string(e.AppendJSON(nil)); strings.Contains(sent, "hush") {
+				t.Errorf("%s: %s", text, sent)
+			}
+		}
+	}
+}

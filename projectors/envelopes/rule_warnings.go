@@ -17,8 +17,9 @@ func (r *Rule) Warnings(tables []*row.Schema) views.Problems {
 }
 
 // Refusals returns the comparisons of the rule that cannot give the result of SQL. A rule in force compares their texts.
+// It also returns where the rule would send a column that is row.Column.Secret.
 func (r *Rule) Refusals(tables []*row.Schema) views.Problems {
-	return problemsOf(r.file, r.programs(tables), func(p *program) []ruleMistake { return p.refusals })
+	return problemsOf(r.file, r.programs(tables), func(p *program) []ruleMistake { return slices.Concat(p.refusals, p.secrets) })
 }
 
 func (r *Rule) programs(tables []*row.Schema) (programs []*program) {

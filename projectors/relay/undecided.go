@@ -45,13 +45,18 @@ func (r *Route) reconsider(setting string, v *variables) (selected bool, err err
 	}
 }
 
+// ReadsValue reports whether the rules read a column in the row before or after a change.
+func (r Rules) ReadsValue(column string) bool {
+	return slices.ContainsFunc(r.columnUses(), func(u columnUse) bool { return u.Column == column && u.member != inChanged })
+}
+
 // isUnknownIn reports whether a row has the column, but a change does not say its value.
 func (u columnUse) isUnknownIn(ev *event.Event, table *row.Schema) bool {
 	at := table.Column(u.Column)
 	if at < 0 || u.member == inKey || u.Optional && u.member != inChanged {
 		return false
 	}
-	lacks := func(r row.Row) bool { return table.Columns[at].Unused() || r.Column(at).Kind == row.Unchanged }
+	lacks := func(r row.Row) bool { return table.Columns[at].Omitted() || r.Column(at).Kind == row.Unchanged }
 	switch {
 	case u.member == inAfter:
 		return ev.After != nil && lacks(ev.After)

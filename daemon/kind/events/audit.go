@@ -46,7 +46,7 @@ func OpenAudit(h *kind.Host, rules *Rules) (kind.Service, *audit.Index, error) {
 	expire := func(ctx context.Context) { _ = a.index.Run(ctx, h.Logger) } // it returns only the cause of the context
 	return kind.Service{
 		Projectors: []reads.Replayer{a.projector},
-		Tasks:      []func(context.Context){expire, a.run},
+		Tasks:      []func(context.Context){expire, a.withhold, a.run},
 		Expose: func(parts *httpapi.Parts) error {
 			parts.Audit = &httpapi.Audit{Index: a.index, Projector: a.projector}
 			return nil
@@ -62,6 +62,7 @@ func AuditConfig(c *config.Audit) audit.Config {
 // newAuditing returns the index of events with its projector.
 func newAuditing(h *kind.Host, rules *Rules) (_ *auditing, err error) {
 	parts := audit.Parts{Client: h.Sinks.Elasticsearch(), Journal: h.Journal, Source: h.Source, Sealer: h.Sealing.Sealer}
+	parts.Withheld = func() audit.Withheld { return h.Withheld().WithRules(rules.InForce().Rules) }
 	if parts.Translator, err = rules.NewTranslator(nil); err != nil {
 		return nil, err
 	}
@@ -90,6 +91,21 @@ func newAuditing(h *kind.Host, rules *Rules) (_ *auditing, err error) {
 		Journal: h.Journal, Control: h.Control, Letters: h.Letters, Schemas: h.Sealing.Schemas, Mirror: h.Mirror,
 	}, h.Logger)
 	return a, err
+}
+
+// keyWithheld has the columns that the index no longer has.
+const keyWithheld = "audit/withheld-columns"
+
+// withhold removes newly withheld columns from the indexed events, until the context ends.
+func (a *auditing) withhold(ctx context.Context) {
+	_ = backoff.Until(ctx, a.Config.Source.SchemaCheck.D(), func() bool { // its only error is the end of ctx
+		now := a.index.Withheld()
+		err := a.OnNew(ctx, keyWithheld, now.Names(), func(added []string) error { return a.index.Withhold(ctx, now, added) })
+		if err != nil && ctx.Err() == nil {
+			a.Logger.Warn("withheld columns not removed from the audit index; trying again later", "error", err)
+		}
+		return false
+	})
 }
 
 // run writes events until the context ends.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/daemon/sensitive"
 	"github.com/lanternist/lanternist/httpapi/typegen"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/consumers"
@@ -51,10 +52,10 @@ func CheckContracts(c *config.Config) error {
 }
 
 // DerivedTypes returns the event types that follow from tables.
-func DerivedTypes(registry *schemas.Registry, tables []*row.Schema) ([]listing.Entry, error) {
+func DerivedTypes(cfg *config.Config, registry *schemas.Registry, tables []*row.Schema) ([]listing.Entry, error) {
 	var all []listing.Entry
 	for _, s := range tables {
-		entries, err := listing.Derived(registry.Versions(s.OID))
+		entries, err := listing.Derived(sensitive.SecretsOf(cfg).Mark(registry.Versions(s.OID), registry.Lineage(s.OID)...))
 		if err != nil {
 			return nil, fmt.Errorf("event types of %s: %w", s.QualifiedName(), err)
 		}

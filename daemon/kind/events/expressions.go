@@ -6,7 +6,9 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/daemon/sensitive"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/projectors/envelopes"
 )
 
 // Warnings returns the expressions of casts, rules, folds, relays and queues that compile, but may not
@@ -40,8 +42,14 @@ func Warnings(cfg *config.Config, tables []*row.Schema) (problems []kind.Problem
 // their files, which Check reports.
 func Refusals(cfg *config.Config, tables []*row.Schema) (errs []error) {
 	d, _ := DeclaredRules(cfg)
+	marked := sensitive.SecretsOf(cfg).Mark(tables)
 	for _, r := range d.Rules {
-		errs = append(errs, r.Refusals(tables).Unwrap()...)
+		errs = append(errs, r.Refusals(marked).Unwrap()...)
+	}
+	for _, name := range slices.Sorted(maps.Keys(cfg.Events.Consumers)) {
+		if column := secretOf(new(cfg.Events.Consumers[name]), marked); column != "" {
+			errs = append(errs, cfg.Problem("events.consumers."+name, envelopes.SecretError(column).Error()))
+		}
 	}
 	if types, err := LoadContracts(cfg); err == nil {
 		folds, _ := DeclaredFolds(cfg, types, tables)
@@ -50,4 +58,18 @@ func Refusals(cfg *config.Config, tables []*row.Schema) (errs []error) {
 		}
 	}
 	return errs
+}
+
+// secretOf returns the qualified name of a secret column whose value a consumer reads in changes, or "".
+func secretOf(c *config.Consumer, marked []*row.Schema) string {
+	for _, s := range marked {
+		known := typeNames{all: tableTypes([]*row.Schema{s})}
+		if c.View != "" || len(c.Types) > 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(c.Types)), known.has) {
+			continue
+		}
+		if at := slices.IndexFunc(s.Columns, func(column row.Column) bool { return column.Secret && consumerRules(c).ReadsValue(column.Name) }); at >= 0 {
+			return s.QualifiedName() + "." + s.Columns[at].Name
+		}
+	}
+	return ""
 }

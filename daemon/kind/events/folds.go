@@ -9,7 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
-	"github.com/lanternist/lanternist/daemon/stores"
+	"github.com/lanternist/lanternist/daemon/sensitive"
 	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/eventstore/process/processfile"
 	"github.com/lanternist/lanternist/internal/row"
@@ -96,7 +96,7 @@ func ClearFolds(cfg *config.Config, declared []*envelopes.Fold) (warnings []kind
 	if cfg.Privacy == nil {
 		return nil
 	}
-	rules := stores.PrivacyRules(cfg.Privacy)
+	rules := sensitive.PrivacyRules(cfg.Privacy)
 	for _, f := range declared {
 		name := f.Schema().QualifiedName()
 		for _, subject := range slices.Sorted(maps.Keys(rules)) {

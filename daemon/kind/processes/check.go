@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/kind/events"
+	"github.com/lanternist/lanternist/daemon/sensitive"
 	"github.com/lanternist/lanternist/eventstore/process"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
 	"github.com/lanternist/lanternist/eventstore/process/processfile"
@@ -122,7 +123,7 @@ func CheckTables(cfg *config.Config, tables []*row.Schema) (problems []kind.Prob
 }
 
 func checkTablesOf(cfg *config.Config, p *process.Process, tables []*row.Schema) (problems []kind.Problem) {
-	problems = append(problems, kind.ProblemsOf("processes", slices.Concat(p.CheckRows(tables), p.Refusals(tables)))...)
+	problems = append(problems, kind.ProblemsOf("processes", slices.Concat(p.CheckRows(tables), p.Refusals(sensitive.SecretsOf(cfg).Mark(tables))))...)
 	problems = append(problems, kind.WarningsOf("processes", p.CheckEvents(tables))...)
 	if cfg.Privacy != nil {
 		problems = append(problems, personalColumns(p, cfg.Privacy)...)
