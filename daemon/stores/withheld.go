@@ -1,6 +1,7 @@
 package stores
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -69,6 +70,7 @@ func (w *withholding) read(s *row.Schema) *reading {
 // apply returns the reading of s. That has s itself if s stores no withheld or secret column.
 func (l *columnList) apply(s *row.Schema, registry *schemas.Registry) *reading {
 	versions, latest := registry.Era(s)
+	latest = cmp.Or(latest, s)
 	if !registry.Ended(s) {
 		versions = append(registry.Lineage(s.OID), versions...)
 	}
@@ -107,6 +109,17 @@ func (s *Stores) InEvents(table *row.Schema) *row.Schema {
 	}
 	return table
 }
+
+// IsSecret reports whether a column of a registered definition is row.Column.Secret in the latest one.
+func (s *Stores) IsSecret(table *row.Schema, c *row.Column) bool {
+	_, latest := s.Registry.Era(table)
+	latest = s.InEvents(cmp.Or(latest, table))
+	at, _ := latest.Locate(c)
+	return at >= 0 && latest.Columns[at].Secret
+}
+
+// Secrets returns the names of the secret columns of a registered definition, stored or not.
+func (s *Stores) Secrets(table *row.Schema) []string { return s.withheld.read(table).secrets }
 
 // Excluded returns the names that the excluded columns of a table have in a registered definition, or in the settings.
 func (s *Stores) Excluded(table *row.Schema) []string { return s.withheld.read(table).excluded }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -76,12 +77,13 @@ func (s *Sender) loaded(t Table) (at pglogrepl.LSN, obstacle string) {
 	if t.Problem != "" {
 		return 0, t.Problem
 	}
+	sent := slices.DeleteFunc(slices.Clone(t.Schema.Columns), func(c row.Column) bool { return slices.Contains(t.Secrets, c.Name) })
 	switch rows := trust.OfTable(s.parts.Mirror, t.Schema.OID); {
 	case len(t.Schema.Key) == 0:
 		return 0, "the table has no primary key"
 	case t.HasEvents && rows.Comparing:
 		return 0, "the table is being compared with the source"
-	case rows.Lacks(t.Schema.Columns...):
+	case rows.Lacks(sent...):
 		return 0, "columns that were unused are not loaded yet"
 	}
 	complete := s.parts.Mirror.Loaded(t.Schema.OID) // false before the rows of a dropped table are gone

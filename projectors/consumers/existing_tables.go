@@ -18,6 +18,8 @@ type Table struct {
 	Schema    *row.Schema // its newest definition
 	Problem   string      // why its changes are not followed; "" if they are
 	HasEvents bool        // its rows are events: it is an outbox or the event store
+	// Secrets has the names of the columns that no event has, so that existing rows do not wait for them.
+	Secrets []string
 }
 
 // Selection selects the tables whose existing rows a consumer can receive.

@@ -44,7 +44,8 @@ func (c *consumerObjects) openSender(ctx context.Context, spec *consumerSpec) (*
 			current, _ := follow.OutboxesOf(c.ConfigInForce(), c.Registry).Current(c.ConfigInForce(), now.CapturedTables())
 			all := existingTables(current, now.CapturedTables())
 			for i := range all {
-				all[i].Problem, all[i].Schema = now.TableProblem(all[i].Schema), c.InEvents(all[i].Schema)
+				s := all[i].Schema
+				all[i].Problem, all[i].Schema, all[i].Secrets = now.TableProblem(s), c.InEvents(s), c.Secrets(s)
 			}
 			return append(all, c.ledgers.uncaptured(now)...)
 		}
