@@ -47,6 +47,7 @@ type designRoutes struct {
 	log      *slog.Logger
 	mirror   *mirror.Mirror
 	personal func(*row.Schema) []string
+	isSecret func(*row.Schema, *row.Column) bool
 	previews chan struct{} // has an element for each running preview
 	timeout  time.Duration // of a preview, and of compiling a view to save
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/yamlfile"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
@@ -115,12 +116,26 @@ func (s *designRoutes) preview(ctx context.Context, in *previewInput) (*response
 				return err
 			}
 		}
+		if column := s.secretOf(v); column != "" {
+			body.Documents = []previewDocument{{Error: column + " looks like a secret, so only `lanternist preview` reads it"}}
+			return nil
+		}
 		return body.compose(ctx, snapshot, v, &in.Body)
 	})
 	if err != nil {
 		return nil, reads.MirrorProblem(s.log, err)
 	}
 	return &response[previewBody]{Body: body}, nil
+}
+
+// secretOf returns a stored secret column that a view reads, or "".
+func (s *designRoutes) secretOf(v *views.View) (name string) {
+	v.EachColumn(func(_ string, table *row.Schema, c *row.Column) {
+		if s.isSecret(table, c) {
+			name = table.QualifiedName() + "." + c.Name
+		}
+	})
+	return name
 }
 
 // addPlan adds what deploying the view would do.

@@ -49,7 +49,7 @@ func previewer(t *testing.T, timeout time.Duration) *designRoutes {
 	must(t, m.FinishRange(schema.OID, 0, 1, int64(len(rows))))
 	m.Advance(1)
 	must(t, m.FinishLoad(t.Context(), schema.OID))
-	return &designRoutes{designer: ordersDesigner{}, log: quiet, mirror: m, personal: w.server.personal, previews: make(chan struct{}, 1), timeout: timeout}
+	return &designRoutes{designer: ordersDesigner{}, log: quiet, mirror: m, personal: w.server.personal, isSecret: w.server.isSecret, previews: make(chan struct{}, 1), timeout: timeout}
 }
 
 func previewOf(expression string) *previewInput {

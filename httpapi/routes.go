@@ -29,7 +29,7 @@ func (s *Server) routes(parts *Parts) (http.Handler, error) {
 	letters := &letterRoutes{cfg: s.cfg, ending: s.ending, jobs: s.jobs, letters: s.letters, log: s.log, started: s.started, views: s.views}
 	schemas := &schemaRoutes{cfg: s.cfg, schemas: parts.Schemas}
 	designs := &designRoutes{
-		designer: parts.Designer, log: s.log, mirror: s.mirror, personal: s.personal, previews: make(chan struct{}, maxPreviews), timeout: previewTimeout,
+		designer: parts.Designer, log: s.log, mirror: s.mirror, personal: s.personal, isSecret: s.isSecret, previews: make(chan struct{}, maxPreviews), timeout: previewTimeout,
 	}
 	for _, register := range []func(huma.API){
 		s.reads.Register,

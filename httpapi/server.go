@@ -103,8 +103,8 @@ type Parts struct {
 	Events func() uint64
 	// Personal returns the columns of a table that have personal data. Optional.
 	Personal func(*row.Schema) []string
-	// InEvents returns a definition in which the secrets are marked. Optional.
-	InEvents func(*row.Schema) *row.Schema
+	// IsSecret reports whether a column is stored, and must not be shown. Optional.
+	IsSecret func(*row.Schema, *row.Column) bool
 	// Ages has the ages of positions from earlier servers of the process, for Config.MaxStaleness. Optional.
 	Ages *reads.Ages
 	// Node is set in a cluster. Run then opens no port, and Handler does not check the client. Optional.
@@ -144,6 +144,7 @@ type Server struct {
 	watch     watch
 	live      *statusFeed
 	personal  func(*row.Schema) []string
+	isSecret  func(*row.Schema, *row.Column) bool
 	changes   *changeRoutes
 	node      Node          // nil without a cluster
 	handlers  *handlerGroup // only on a node
@@ -178,6 +179,9 @@ func New(cfg route.Config, parts Parts, log *slog.Logger) (*Server, error) {
 	if s.personal = parts.Personal; s.personal == nil {
 		s.personal = func(*row.Schema) []string { return nil }
 	}
+	if s.isSecret = parts.IsSecret; s.isSecret == nil {
+		s.isSecret = func(*row.Schema, *row.Column) bool { return false }
+	}
 	s.reads = reads.New(s.cfg, s.readParts(&parts), log)
 	s.views = s.reads.Views()
 	for _, v := range parts.Views {
@@ -200,7 +204,7 @@ func (s *Server) readParts(parts *Parts) reads.Parts {
 	p := reads.Parts{
 		Source: parts.Source, Journal: parts.Journal, Mirror: parts.Mirror, Letters: parts.Letters, History: parts.History, Folds: parts.Folds,
 		Comparison: parts.Comparison, Claims: parts.Claims, Ages: parts.Ages, Holders: parts.Node, Confirmer: parts.Confirmer,
-		RunConfirmer: parts.RunConfirmer, Personal: s.personal, InEvents: parts.InEvents, Ending: s.ending, Started: s.started, Limiter: s.gate.Limiter(),
+		RunConfirmer: parts.RunConfirmer, Personal: s.personal, IsSecret: s.isSecret, Ending: s.ending, Started: s.started, Limiter: s.gate.Limiter(),
 		Streams: func() []reads.Replayer { return s.objects().Streams },
 	}
 	if p.Confirmer == nil {

@@ -90,7 +90,7 @@ func DropChangedTables(ctx context.Context, store control.Store, m *mirror.Mirro
 }
 
 // earlierValues tells a person what excluding a captured column does not remove.
-const earlierValues = "no event has them any longer, but earlier values remain in the journal's files until its retention ends, and in the archive, the audit index and older documents"
+const earlierValues = "no event has them any longer, but earlier values remain in the journal's files until its retention ends, and in the archive"
 
 // excludedSince returns the names of the columns that one definition has and a newer one excludes. With the versions of
 // the table, it leaves out those that none has stored. The mirror's files may still have a column that is unused only now.

@@ -55,7 +55,10 @@ func (p *Process) CheckEvents(tables []*row.Schema) (all []diag.Problem) {
 			}
 		}
 		if typ == p.Start {
-			all = append(all, p.checkFilled(of.table)...)
+			all = append(all, p.checkFilled(func(column string) error {
+				_, err := FindColumn(of.table, column)
+				return err
+			})...)
 		}
 	}
 	return all
@@ -75,16 +78,25 @@ func (p *Process) Refusals(tables []*row.Schema) (all []diag.Problem) {
 		for _, e := range p.readersOf(typ) {
 			all = append(all, p.checkComparisons(e, "data", of.table)...)
 			for _, path := range e.MemberPaths("data") {
-				if len(path) > 1 && slices.ContainsFunc(of.table.Columns, func(c row.Column) bool { return c.Secret && c.Name == path[1] }) {
-					all = append(all, p.Problemf(e.Line, "%s: %v", e.What, envelopes.SecretError(path[1])))
+				if len(path) > 1 && of.secret(path[1]) != nil {
+					all = append(all, p.Problemf(e.Line, "%s: %v", e.What, of.secret(path[1])))
 				}
 			}
 		}
 		if typ == p.Start {
 			all = append(all, p.checkComparedState(of.table)...)
+			all = append(all, p.checkFilled(of.secret)...)
 		}
 	}
 	return slices.Compact(all) // types share a key, and states share reactions
+}
+
+// secret returns an error if the events lack a column because it is a secret.
+func (of *tableEvent) secret(column string) error {
+	if at := of.table.Column(column); at >= 0 && of.table.Columns[at].Secret {
+		return envelopes.SecretError(column)
+	}
+	return nil
 }
 
 // readersOf returns the expressions that see the data of an event type.
@@ -159,10 +171,10 @@ func (p *Process) checkKeyType(e *Expression, of *tableEvent) []diag.Problem {
 }
 
 // checkFilled reports the first use of each column that neither the starting row nor the definition fills.
-func (p *Process) checkFilled(table *row.Schema) (all []diag.Problem) {
+func (p *Process) checkFilled(lacks func(column string) error) (all []diag.Problem) {
 	missing := map[string]error{}
 	for _, c := range p.Columns {
-		if _, err := FindColumn(table, c.Name); err != nil && !slices.Contains(changeMembers, c.Name) && (c.Name != "fence" || p.Locks == nil) {
+		if err := lacks(c.Name); err != nil && !slices.Contains(changeMembers, c.Name) && (c.Name != "fence" || p.Locks == nil) {
 			missing[c.Name] = err
 		}
 	}

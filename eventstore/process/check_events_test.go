@@ -45,6 +45,7 @@ func TestCheckEvents(t *testing.T) {
 		{"orders.", "order.", ""},
 		{changed, "data.after.rank >= 'high'", "p.yaml:6: on.orders.updated.when: data.after.rank (public.rank) is compared by its bytes"},
 		{changed, "data.after.rank == 'high' && data.after.note != '' && data.after.id > 5", ""},
+		{"gift", "token", "charge uses state.token, which is always null: column token looks like a secret"},
 		{changed, "data.after.token != null", "p.yaml:6: on.orders.updated.when: column token looks like a secret"},
 		{changed, "data.after.email == 'ANN'", "data.after.email (public.citext) is compared by its bytes"},
 		{changed, "data.after.email != data.before.email && data.after.email != null", ""},

@@ -45,15 +45,15 @@ type Parts struct {
 	Confirmer    Confirmer
 	RunConfirmer func(context.Context)
 
-	Personal  func(*row.Schema) []string    // returns the columns of a table that have personal data
-	InEvents  func(*row.Schema) *row.Schema // see httpapi.Parts
-	Streams   func() []Replayer             // returns the projectors of events; may be nil
-	SourceLag func() float64                // see httpapi.Server.SourceLag; nil without a source
-	Outage    func() *wire.Outage           // returns the present outage of the source, or nil; may be nil
-	Holders   Holders                       // nil without a cluster
-	Limiter   *access.Limiter               // that of the gate, so that a caller has one rate with and without tickets
-	Ending    context.Context               // ends when the server begins to stop, which ends all waits
-	Started   time.Time                     // when the server was made
+	Personal  func(*row.Schema) []string          // returns the columns of a table that have personal data
+	IsSecret  func(*row.Schema, *row.Column) bool // see httpapi.Parts
+	Streams   func() []Replayer                   // returns the projectors of events; may be nil
+	SourceLag func() float64                      // see httpapi.Server.SourceLag; nil without a source
+	Outage    func() *wire.Outage                 // returns the present outage of the source, or nil; may be nil
+	Holders   Holders                             // nil without a cluster
+	Limiter   *access.Limiter                     // that of the gate, so that a caller has one rate with and without tickets
+	Ending    context.Context                     // ends when the server begins to stop, which ends all waits
+	Started   time.Time                           // when the server was made
 }
 
 // Service answers the reads of one server. It is safe for concurrent use.
@@ -113,7 +113,7 @@ func (s *Service) Register(api huma.API) {
 	(&storedRoutes{
 		cfg: s.cfg, comparison: p.Comparison, ending: p.Ending, letters: p.Letters, lists: make(chan struct{}, maxIDLists), log: s.log, views: s.views, wait: s.wait,
 	}).register(api)
-	(&sourceRoutes{cfg: s.cfg, letters: p.Letters, log: s.log, mirror: p.Mirror, personal: p.Personal, inEvents: p.InEvents, views: s.views}).register(api)
+	(&sourceRoutes{cfg: s.cfg, letters: p.Letters, log: s.log, mirror: p.Mirror, personal: p.Personal, isSecret: p.IsSecret, views: s.views}).register(api)
 	(&foldRoutes{cfg: s.cfg, folds: p.Folds, log: s.log, outage: p.Outage, reads: make(chan struct{}, maxFoldReads), wait: s.wait}).register(api)
 	s.views.registerWhoami(api)
 }

@@ -33,7 +33,7 @@ type sourceRoutes struct {
 	log      *slog.Logger
 	mirror   *mirror.Mirror
 	personal func(*row.Schema) []string
-	inEvents func(*row.Schema) *row.Schema // may be nil
+	isSecret func(*row.Schema, *row.Column) bool
 	views    *Views
 }
 
@@ -128,14 +128,10 @@ func (s *sourceRoutes) compose(ctx context.Context, body *sourcesBody, snapshot 
 	return nil
 }
 
-// withoutSecrets returns those values of a row that its events have, too.
+// withoutSecrets returns the values of a row, except for secrets.
 func (s *sourceRoutes) withoutSecrets(o views.Origin) []byte {
-	if s.inEvents == nil {
-		return o.Values
-	}
-	table := s.inEvents(o.Table)
 	return jsonscan.Rewrite(o.Values, func(name string, value []byte) []byte {
-		if at := table.Column(name); at >= 0 && table.Columns[at].Omitted() {
+		if at := o.Table.Column(name); at >= 0 && s.isSecret(o.Table, &o.Table.Columns[at]) {
 			return nil
 		}
 		return value

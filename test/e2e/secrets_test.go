@@ -42,7 +42,7 @@ func (s *secretSite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	fmt.Fprintf(&s.sent, "%v %s\n", r.Header, body)
-	if strings.Contains(string(body), "refused") {
+	if strings.Contains(string(body), "refused") && r.URL.Path != "/copy" {
 		http.Error(w, string(body), http.StatusUnprocessableEntity)
 	}
 }
@@ -89,6 +89,12 @@ func (s *secretSite) outputs() string {
 			s.t.Fatalf("%s: status %d: %s: %v", path, a.status, a.body, err)
 		}
 		all.Write(a.body)
+	}
+	preview, err := http.Post(s.base+"/v1/preview", "application/json", strings.NewReader(`{"yaml": "{view: p, from: jobs, fields: [totp_secret], postgres: {}}"}`))
+	check(s.t, err)
+	defer preview.Body.Close()
+	if body, _ := io.ReadAll(preview.Body); preview.StatusCode == http.StatusOK && !strings.Contains(string(body), "totp_secret looks like a secret") {
+		s.t.Errorf("the preview of a secret is %s", body)
 	}
 	_, exported, _ := s.run("events", "export")
 	return list + exported + all.String() + s.audited()
@@ -151,7 +157,10 @@ func TestSecretsAndExcludedColumnsStayInTheSource(t *testing.T) {
 	s := &secretSite{random: rand.New(rand.NewPCG(seed, 0)), search: devstack.Elasticsearch(t), columns: []string{"salary", "api_key"}}
 	receiver := httptest.NewServer(s)
 	defer receiver.Close()
-	in, c := installQueue(t, `{queue: {key: event_id}}, copy: {queue: {}, types: [jobs.*], from: existing}, hook: {to: {webhook: "`+receiver.URL+`"}}`,
+	copied := &secretSite{}
+	copier := httptest.NewServer(copied)
+	defer copier.Close()
+	in, c := installQueue(t, `{queue: {key: event_id}}, copy: {from: existing, to: {webhook: "`+copier.URL+`/copy"}}, hook: {to: {webhook: "`+receiver.URL+`"}}`,
 		fmt.Sprintf("elasticsearch: {url: %q, prefix: %s}\n", s.search.URL(), s.search.Prefix())+
 			"privacy: {keys: {key: '${file:master.key}'}, subjects: {worker: {public.jobs: {id: id, columns: [iban]}}}}\n")
 	s.installation = in
@@ -179,6 +188,10 @@ func TestSecretsAndExcludedColumnsStayInTheSource(t *testing.T) {
 	devstack.Eventually(t, readyWithin, func() error {
 		indexed := s.indexed()
 		return ifElse(strings.Contains(indexed, `"pay":"`+earlyMark) && strings.Contains(indexed, `pay-g1"`), nil, fmt.Errorf("the events are not indexed: %s", indexed))
+	})
+
+	devstack.Eventually(t, readyWithin, func() error {
+		return ifElse(strings.Contains(copied.received(), "jobs.existing"), nil, errors.New("no existing row is sent"))
 	})
 
 	// Both columns are in journal, mirror, queue and dead letters when they are withheld.
@@ -215,15 +228,16 @@ func TestSecretsAndExcludedColumnsStayInTheSource(t *testing.T) {
 		in.want(t, 0, "", "apply", "--wait")
 		shown += s.awaitGone(lateMark)
 	}
-	for _, queue := range []string{"work", "copy"} {
-		messages, err := c.Queue(queue).Pull(t.Context(), lanternist.PullOptions{Limit: 100, Wait: 20 * time.Second})
-		if err != nil || len(messages) == 0 {
-			t.Fatalf("pulled %d messages of %s: %v", len(messages), queue, err)
-		}
-		for _, m := range messages {
-			shown += string(m.Event.Data)
-		}
+	messages, err := c.Queue("work").Pull(t.Context(), lanternist.PullOptions{Limit: 100, Wait: 20 * time.Second})
+	if err != nil || len(messages) == 0 {
+		t.Fatalf("pulled %d messages: %v", len(messages), err)
 	}
+	for _, m := range messages {
+		shown += string(m.Event.Data)
+	}
+	devstack.Eventually(t, readyWithin, func() error {
+		return ifElse(strings.Contains(copied.received(), "last-24"), nil, errors.New("the copy is behind"))
+	})
 	awaitLog(t, d, `"generation retired" projector=pay.search generation=2`)
 	if got := in.status().generations(); got["job.postgres"] != 1 {
 		t.Errorf("the view was rebuilt: %v", got)
@@ -235,15 +249,15 @@ func TestSecretsAndExcludedColumnsStayInTheSource(t *testing.T) {
 			t.Errorf("a marked value is in the %s: %s", place, text)
 		}
 	}
-	if strings.Contains(s.received(), usedMark) {
-		t.Errorf("the relay has sent a secret that is only used: %s", s.received())
+	if all := s.received() + copied.received(); strings.Contains(all, usedMark) {
+		t.Errorf("the relays have sent a secret that is only used: %s", all)
 	}
 	if files := filesWith(t, in.dir, secretMark); len(files) > 0 {
 		t.Errorf("a marked value is in %v", files)
 	}
 	in.write("rules.yaml", []byte(strings.Replace(secretRules, "after.salary", "after.totp_secret", 1)))
 	in.want(t, 2, "data.pay: column totp_secret looks like a secret", "check")
-	in.edit("hook: {", "hook: {when: data.after.iban != null, ")
+	in.edit("work: {", "work: {when: data.after.iban != null, ")
 	in.want(t, 2, "column public.jobs.iban looks like a secret", "check")
 	in.edit("[public.*]", "[public.jobs, public.logins]")
 	in.want(t, 2, "public.logins.token looks like a secret", "check")
