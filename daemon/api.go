@@ -88,7 +88,7 @@ func (rs *runners) newServer(cfg route.Config, parts httpapi.Parts, check verifi
 	parts.Views = append(served.all(), parts.Views...) // the latter are views as of moments
 	parts.Verify, parts.Comparison = check.verify, check.comparison
 	parts.Journal, parts.Mirror, parts.Letters, parts.Sinks = s.Journal, s.Mirror, s.Letters, s.Sinks.Statuses
-	parts.Claims, parts.IsSecret = declaredClaims(rs.access, parts.Claims), s.IsSecret
+	parts.Claims, parts.IsSecret = declaredClaims(rs.access, parts.Claims), s.Withholding.IsSecret
 	parts.Personal = func(table *row.Schema) []string { return s.Sealing.Rules.Columns(table, s.Registry) }
 	if served.api, err = httpapi.New(cfg, parts, rs.log); err != nil {
 		return nil, err

@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/follow"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/shared"
+	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/daemon/used"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/schemas"
@@ -139,11 +140,11 @@ func (a *begunApply) beginApply(ctx context.Context, n *Daemon) error {
 		}
 	}
 	n.state.update(func(next *state) { next.coming = t })
-	n.stores.Review(t.config) // before the consumers of the target get an event
+	stores.Review(n.stores, t.config) // before the consumers of the target get an event
 	err := beginWithColumns(n.reconciler, t, func() error { return n.begin(ctx, t, a.plan) })
 	if err != nil {
 		n.state.update(t.endComing)
-		n.stores.Review(n.state.get().config)
+		stores.Review(n.stores, n.state.get().config)
 	}
 	return err
 }

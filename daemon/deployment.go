@@ -188,7 +188,7 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 	}
 	r := newReconciler(d.cfg, d.Stores, d.state, d.source, d.log)
 	r.columns.readers = used.ReadersOf(d.cfg)
-	d.Review(d.cfg)
+	stores.Review(d.Stores, d.cfg)
 	d.reconciler, r.host, d.host.OwnTables = r, d.host, ownTables{r}
 	if l := d.options.leader; l != nil {
 		d.host.leader, d.host.Lease, d.host.Confirm = l, l.Lease, l.Lease.Confirm

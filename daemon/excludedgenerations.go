@@ -6,6 +6,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/schedule"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
 )
@@ -17,7 +18,7 @@ func (rs *runners) retireExcluded() []schedule.Step {
 	}
 	return []schedule.Step{{Name: "retire generations with excluded columns", Periodic: true, Background: true, Run: func(ctx context.Context) error {
 		for _, p := range rs.state.get().projectors() {
-			if err := p.RetireIf(ctx, rs.readsExcluded); err != nil && ctx.Err() == nil { // usually the runner is busy
+			if err := projectors.RetireIf(ctx, p.Runner, rs.readsExcluded); err != nil && ctx.Err() == nil { // usually the runner is busy
 				rs.log.Debug("generation with an excluded column not retired yet", "projector", p.Name(), "error", err)
 			}
 		}
@@ -28,8 +29,8 @@ func (rs *runners) retireExcluded() []schedule.Step {
 // readsExcluded reports whether the definition of a generation names an excluded column, and so cannot be compiled.
 func (rs *runners) readsExcluded(built sink.Info) bool {
 	defs, err := views.ParseStored(storedFile, built.Definition)
-	if err != nil || len(defs) != 1 || !slices.ContainsFunc(rs.stores.Definitions(), func(s *row.Schema) bool {
-		return slices.ContainsFunc(rs.stores.Excluded(s), func(column string) bool { return defs[0].MayRead(s, column) })
+	if err != nil || len(defs) != 1 || !slices.ContainsFunc(rs.stores.Withholding.Definitions(), func(s *row.Schema) bool {
+		return slices.ContainsFunc(rs.stores.Withholding.Excluded(s), func(column string) bool { return defs[0].MayRead(s, column) })
 	}) {
 		return false
 	}

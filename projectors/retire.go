@@ -18,8 +18,8 @@ func (r *Runner) Retire(ctx context.Context, progress Progress) error {
 	return nil
 }
 
-// RetireIf is like Retire for the generations that match, and ends no preparation. If none matches, it does no I/O.
-func (r *Runner) RetireIf(ctx context.Context, matches func(sink.Info) bool) error {
+// RetireIf is like Runner.Retire for the generations that match, and ends no preparation. If none matches, it does no I/O.
+func RetireIf(ctx context.Context, r *Runner, matches func(sink.Info) bool) error {
 	if !slices.ContainsFunc(r.generations.inventory.others(), func(g heldGeneration) bool { return matches(g.info) }) {
 		return nil
 	}

@@ -30,9 +30,9 @@ type Sealing struct {
 // openSealing opens the keys. They are in the control store in a cluster, with a journal in Postgres, and after they
 // were once copied there. Otherwise they are in their folder.
 func openSealing(ctx context.Context, s *Stores) error {
-	s.withheld = &withholding{registry: s.Registry}
-	s.withheld.now.Store(&columnList{cfg: s.cfg, secrets: sensitive.SecretsOf(s.cfg), excludes: func(*row.Schema, *row.Column) bool { return false }})
-	s.Sealing.Schemas = s.withheld
+	s.Withholding = &Withholding{registry: s.Registry}
+	s.Withholding.now.Store(&columnList{cfg: s.cfg, secrets: sensitive.SecretsOf(s.cfg), excludes: func(*row.Schema, *row.Column) bool { return false }})
+	s.Sealing.Schemas = s.Withholding
 	c := s.cfg.Privacy
 	if err := ReadExclusions(ctx, s); err != nil || c == nil {
 		return err
@@ -51,7 +51,7 @@ func openSealing(ctx context.Context, s *Stores) error {
 	}
 	opened.Rules = sensitive.PrivacyRules(c)
 	opened.Sealer = privacy.NewSealer(opened.Rules, opened.Keys, s.Registry)
-	opened.Schemas = journal.WithSealer(s.withheld, opened.Sealer)
+	opened.Schemas = journal.WithSealer(s.Withholding, opened.Sealer)
 	s.Sealing = opened
 	return nil
 }

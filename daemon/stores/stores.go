@@ -26,20 +26,20 @@ import (
 
 // Stores has the open stores of a deployment. Those that Options.Parts does not name are zero.
 type Stores struct {
-	Backend   cluster.Backend // nil unless HasBackend
-	Fence     cluster.Fence   // of Control and Log; nil without a backend
-	Control   control.Store
-	Registry  *schemas.Registry
-	Letters   *deadletter.Store // refuses changes until Migrate
-	Sealing   Sealing
-	Log       journal.Log // has the journal's entries; nil once Journal is open
-	Journal   *journal.Journal
-	Archiving Archiving
-	Mirror    *mirror.Mirror
-	Vectors   *vectors.Store // opened with the mirror
-	Sinks     sinks.Set
+	Backend     cluster.Backend // nil unless HasBackend
+	Fence       cluster.Fence   // of Control and Log; nil without a backend
+	Control     control.Store
+	Registry    *schemas.Registry
+	Letters     *deadletter.Store // refuses changes until Migrate
+	Sealing     Sealing
+	Withholding *Withholding // opened with Sealing
+	Log         journal.Log  // has the journal's entries; nil once Journal is open
+	Journal     *journal.Journal
+	Archiving   Archiving
+	Mirror      *mirror.Mirror
+	Vectors     *vectors.Store // opened with the mirror
+	Sinks       sinks.Set
 
-	withheld *withholding
 	cfg      *config.Config
 	log      *slog.Logger
 	disks    Disks

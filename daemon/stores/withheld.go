@@ -26,9 +26,9 @@ const (
 	keyStrippedSecrets = "engine/stripped-secrets"     // the secrets that are stored
 )
 
-// withholding has the definitions with which stored events are read. A column that is excluded now, or is a secret that
+// Withholding has the definitions with which stored events are read. A column that is excluded now, or is a secret that
 // is no longer stored, is row.Column.Withheld in all of them. Any other secret is row.Column.Secret.
-type withholding struct {
+type Withholding struct {
 	registry *schemas.Registry
 	now      atomic.Pointer[columnList]
 }
@@ -49,7 +49,7 @@ type reading struct {
 }
 
 // Schema implements journal.Schemas.
-func (w *withholding) Schema(id uint32) (*row.Schema, bool) {
+func (w *Withholding) Schema(id uint32) (*row.Schema, bool) {
 	s, ok := w.registry.Schema(id)
 	if !ok {
 		return nil, false
@@ -57,7 +57,7 @@ func (w *withholding) Schema(id uint32) (*row.Schema, bool) {
 	return w.read(s).schema, true
 }
 
-func (w *withholding) read(s *row.Schema) *reading {
+func (w *Withholding) read(s *row.Schema) *reading {
 	list := w.now.Load()
 	latest, _ := w.registry.Latest(s.OID)
 	as, ok := list.cached.Load([2]*row.Schema{s, latest})
@@ -103,47 +103,47 @@ func (l *columnList) apply(s *row.Schema, registry *schemas.Registry) *reading {
 }
 
 // InEvents returns the definition that the events of a registered one have.
-func (s *Stores) InEvents(table *row.Schema) *row.Schema {
-	if as, ok := s.withheld.Schema(table.ID); ok {
+func (w *Withholding) InEvents(table *row.Schema) *row.Schema {
+	if as, ok := w.Schema(table.ID); ok {
 		return as
 	}
 	return table
 }
 
 // IsSecret reports whether a column of a registered definition is row.Column.Secret in the latest one.
-func (s *Stores) IsSecret(table *row.Schema, c *row.Column) bool {
-	_, latest := s.Registry.Era(table)
-	latest = s.InEvents(cmp.Or(latest, table))
+func (w *Withholding) IsSecret(table *row.Schema, c *row.Column) bool {
+	_, latest := w.registry.Era(table)
+	latest = w.InEvents(cmp.Or(latest, table))
 	at, _ := latest.Locate(c)
 	return at >= 0 && latest.Columns[at].Secret
 }
 
 // Secrets returns the names of the secret columns of a registered definition, stored or not.
-func (s *Stores) Secrets(table *row.Schema) []string { return s.withheld.read(table).secrets }
+func (w *Withholding) Secrets(table *row.Schema) []string { return w.read(table).secrets }
 
 // Excluded returns the names that the excluded columns of a table have in a registered definition, or in the settings.
-func (s *Stores) Excluded(table *row.Schema) []string { return s.withheld.read(table).excluded }
+func (w *Withholding) Excluded(table *row.Schema) []string { return w.read(table).excluded }
 
 // Definitions returns all registered definitions.
-func (s *Stores) Definitions() (all []*row.Schema) {
-	for _, table := range s.Registry.Tables() {
-		all = append(all, s.Registry.Versions(table.OID)...)
+func (w *Withholding) Definitions() (all []*row.Schema) {
+	for _, table := range w.registry.Tables() {
+		all = append(all, w.registry.Versions(table.OID)...)
 	}
 	return all
 }
 
 // Withheld returns the excluded and the secret columns of all tables, under all their names.
-func (s *Stores) Withheld() audit.Withheld {
-	all, definitions := audit.Withheld{}, s.Definitions()
+func (w *Withholding) Withheld() audit.Withheld {
+	all, definitions := audit.Withheld{}, w.Definitions()
 	for _, table := range definitions {
-		r := s.withheld.read(table)
+		r := w.read(table)
 		for _, name := range slices.Concat(r.excluded, r.secrets) {
 			all[audit.Column{Of: table.QualifiedName(), Name: name}] = nil
 		}
 	}
 	for _, table := range definitions {
 		of := table.QualifiedName()
-		for _, c := range s.withheld.read(table).schema.Columns {
+		for _, c := range w.read(table).schema.Columns {
 			if sent, ok := all[audit.Column{Of: of, Name: c.Name}]; ok && !c.Omitted() {
 				all[audit.Column{Of: of, Name: c.Name}] = append(sent, table.Version)
 			}
@@ -153,9 +153,9 @@ func (s *Stores) Withheld() audit.Withheld {
 }
 
 // Review puts the reviewed columns of a configuration in force, also for stored events.
-func (s *Stores) Review(cfg *config.Config) {
-	was, secrets := s.withheld.now.Load(), sensitive.SecretsOf(cfg)
-	s.withheld.now.Store(&columnList{cfg: cfg, secrets: secrets, entries: was.entries, excludes: was.excludes})
+func Review(s *Stores, cfg *config.Config) {
+	was, secrets := s.Withholding.now.Load(), sensitive.SecretsOf(cfg)
+	s.Withholding.now.Store(&columnList{cfg: cfg, secrets: secrets, entries: was.entries, excludes: was.excludes})
 	if s.Journal != nil && !reflect.DeepEqual(secrets, was.secrets) {
 		s.Journal.Forget()
 	}
@@ -164,10 +164,10 @@ func (s *Stores) Review(cfg *config.Config) {
 // ReadExclusions applies source.exclude_columns, with the columns that it has matched so far, to stored events. Nothing
 // may read those meanwhile.
 func ReadExclusions(ctx context.Context, s *Stores) error {
-	if s.withheld == nil {
+	if s.Withholding == nil {
 		return nil
 	}
-	was := s.withheld.now.Load()
+	was := s.Withholding.now.Load()
 	entries := was.cfg.Source.ExcludeColumns
 	if len(entries)+len(was.entries) == 0 {
 		return nil
@@ -176,7 +176,7 @@ func ReadExclusions(ctx context.Context, s *Stores) error {
 	memory, err := ingest.ReadColumnMemory(ctx, s.Control)
 	if err == nil {
 		next.excludes, err = memory.Excludes(entries, s.Registry.Ended)
-		s.withheld.now.Store(next)
+		s.Withholding.now.Store(next)
 	}
 	return err
 }
@@ -184,6 +184,9 @@ func ReadExclusions(ctx context.Context, s *Stores) error {
 // ForgetWithheld removes the values of newly withheld and secret columns from the journal's memory, and from the payloads
 // and reasons of the dead letters of events.
 func ForgetWithheld(ctx context.Context, s *Stores) error {
+	if s.Withholding == nil {
+		return nil
+	}
 	strip := func([]string) error {
 		s.Journal.Forget()
 		_, err := s.Letters.Strip(ctx, func(l *deadletter.Letter) bool { return l.Generation == 0 })
@@ -191,8 +194,8 @@ func ForgetWithheld(ctx context.Context, s *Stores) error {
 	}
 	var ids []uint32
 	var secrets []string
-	for _, stored := range s.Definitions() {
-		read := s.InEvents(stored)
+	for _, stored := range s.Withholding.Definitions() {
+		read := s.Withholding.InEvents(stored)
 		if !slices.EqualFunc(read.Columns, stored.Columns, func(a, b row.Column) bool { return a.Unused() == b.Unused() }) {
 			ids = append(ids, stored.ID)
 		}
@@ -202,7 +205,7 @@ func ForgetWithheld(ctx context.Context, s *Stores) error {
 			}
 		}
 	}
-	if err := s.OnNew(ctx, keyStrippedSecrets, secrets, strip); err != nil {
+	if err := OnNew(ctx, s, keyStrippedSecrets, secrets, strip); err != nil {
 		return err
 	}
 	slices.Sort(ids)
@@ -217,7 +220,7 @@ func ForgetWithheld(ctx context.Context, s *Stores) error {
 }
 
 // OnNew calls do with the names that the control store lacks under a key, if there are any. Then it stores the names.
-func (s *Stores) OnNew(ctx context.Context, key string, names []string, do func(added []string) error) error {
+func OnNew(ctx context.Context, s *Stores, key string, names []string, do func(added []string) error) error {
 	var done []string
 	text, found, err := s.Control.Get(ctx, key)
 	if err == nil && found {

@@ -11,7 +11,6 @@ import (
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/sqlvalue"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 )
 
 // changeMembers are the members of the data of a table's event.
@@ -94,7 +93,7 @@ func (p *Process) Refusals(tables []*row.Schema) (all []diag.Problem) {
 // secret returns an error if the events lack a column because it is a secret.
 func (of *tableEvent) secret(column string) error {
 	if at := of.table.Column(column); at >= 0 && of.table.Columns[at].Secret {
-		return envelopes.SecretError(column)
+		return row.SecretError(column)
 	}
 	return nil
 }

@@ -1,10 +1,17 @@
 package row
 
+import "fmt"
+
 // Unused reports whether rows of the column's definition have a null in place of its value.
 func (c *Column) Unused() bool { return c.Switches%2 == 1 }
 
 // Omitted reports whether events lack the column.
 func (c *Column) Omitted() bool { return c.Secret || c.Unused() }
+
+// SecretError returns the error of an expression that needs the value of a secret column in an event.
+func SecretError(column string) error {
+	return fmt.Errorf("column %s looks like a secret, so no event has it; to send it, add it to source.reviewed_columns", column)
+}
 
 // Keeps reports whether rows of s have the values of c, a stored column of a later definition. They do not if the column
 // was unused in between, because its updates were dropped then.

@@ -79,7 +79,7 @@ func (s *scope) compile(e expression, what string) (*program, []ruleMistake) {
 	ast.PreOrderVisit(compiled.Tree(), ast.NewExprVisitor(func(x ast.Expr) {
 		of := x.AsSelect()
 		if v, ok := s.rows[of.Operand().AsIdent()]; ok && !of.IsTestOnly() && v.column(of.FieldName()).isSecretIn(v.then) {
-			p.secrets = append(p.secrets, ruleMistake{e.line, what + ": " + SecretError(of.FieldName()).Error()})
+			p.secrets = append(p.secrets, ruleMistake{e.line, what + ": " + row.SecretError(of.FieldName()).Error()})
 		}
 	}))
 	if root := compiled.Tree(); root.Kind() == ast.SelectKind && !root.AsSelect().IsTestOnly() {

@@ -77,7 +77,7 @@ func (t *rowTypes) FindStructFieldType(name, member string) (*types.FieldType, b
 				return types.NullValue, nil // a column of a row that is not there, such as that before an insert
 			}
 			if c.isSecretIn(r.schema) {
-				return nil, SecretError(member)
+				return nil, row.SecretError(member)
 			}
 			value := c.value(r)
 			if value.Kind == row.Unchanged {

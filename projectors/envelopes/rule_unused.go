@@ -47,11 +47,6 @@ func checkStored(value any, column string) error {
 	return nil
 }
 
-// SecretError returns the error of an expression that needs the value of a secret column in an event.
-func SecretError(column string) error {
-	return fmt.Errorf("column %s looks like a secret, so no event has it; to send it, add it to source.reviewed_columns", column)
-}
-
 // withSecrets returns the variables of a change for a condition, which may read secret columns.
 func withSecrets(ev *event.Event, variables map[string]any) map[string]any {
 	if !slices.ContainsFunc(ev.Schema.Columns, func(c row.Column) bool { return c.Secret }) {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/httpapi/reads"
@@ -62,7 +63,7 @@ func AuditConfig(c *config.Audit) audit.Config {
 // newAuditing returns the index of events with its projector.
 func newAuditing(h *kind.Host, rules *Rules) (_ *auditing, err error) {
 	parts := audit.Parts{Client: h.Sinks.Elasticsearch(), Journal: h.Journal, Source: h.Source, Sealer: h.Sealing.Sealer}
-	parts.Withheld = func() audit.Withheld { return h.Withheld().WithRules(rules.InForce().Rules) }
+	parts.Withheld = func() audit.Withheld { return h.Withholding.Withheld().WithRules(rules.InForce().Rules) }
 	if parts.Translator, err = rules.NewTranslator(nil); err != nil {
 		return nil, err
 	}
@@ -100,7 +101,7 @@ const keyWithheld = "audit/withheld-columns"
 func (a *auditing) withhold(ctx context.Context) {
 	_ = backoff.Until(ctx, a.Config.Source.SchemaCheck.D(), func() bool { // its only error is the end of ctx
 		now := a.index.Withheld()
-		err := a.OnNew(ctx, keyWithheld, now.Names(), func(added []string) error { return a.index.Withhold(ctx, now, added) })
+		err := stores.OnNew(ctx, a.Stores, keyWithheld, now.Names(), func(added []string) error { return a.index.Withhold(ctx, now, added) })
 		if err != nil && ctx.Err() == nil {
 			a.Logger.Warn("withheld columns not removed from the audit index; trying again later", "error", err)
 		}

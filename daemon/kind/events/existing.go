@@ -45,7 +45,7 @@ func (c *consumerObjects) openSender(ctx context.Context, spec *consumerSpec) (*
 			all := existingTables(current, now.CapturedTables())
 			for i := range all {
 				s := all[i].Schema
-				all[i].Problem, all[i].Schema, all[i].Secrets = now.TableProblem(s), c.InEvents(s), c.Secrets(s)
+				all[i].Problem, all[i].Schema, all[i].Secrets = now.TableProblem(s), c.Withholding.InEvents(s), c.Withholding.Secrets(s)
 			}
 			return append(all, c.ledgers.uncaptured(now)...)
 		}

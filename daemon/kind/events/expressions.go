@@ -8,7 +8,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/sensitive"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 )
 
 // Warnings returns the expressions of casts, rules, folds, relays and queues that compile, but may not
@@ -48,7 +47,7 @@ func Refusals(cfg *config.Config, tables []*row.Schema) (errs []error) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(cfg.Events.Consumers)) {
 		if column := secretOf(new(cfg.Events.Consumers[name]), marked); column != "" {
-			errs = append(errs, cfg.Problem("events.consumers."+name, envelopes.SecretError(column).Error()))
+			errs = append(errs, cfg.Problem("events.consumers."+name, row.SecretError(column).Error()))
 		}
 	}
 	if types, err := LoadContracts(cfg); err == nil {

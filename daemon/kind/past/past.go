@@ -50,7 +50,7 @@ func Open(ctx context.Context, h *kind.Host) (*Past, error) {
 	seal, unseal := sealCopies(h.Stores)
 	parts := asof.Parts{
 		Control: h.Control, Schemas: h.Registry, Letters: h.Letters, Stores: frozenStores(&h.Sinks),
-		Journal: h.Journal, Mirror: h.Mirror, Source: p.source, Unseal: unseal, Excluded: h.Excluded,
+		Journal: h.Journal, Mirror: h.Mirror, Source: p.source, Unseal: unseal, Excluded: h.Withholding.Excluded,
 		Taken: func(name string) bool { return h.State().HasView(name) },
 		Since: func(ctx context.Context) (map[uint32]pglogrepl.LSN, error) {
 			return ingest.CapturedSince(ctx, h.Control)
