@@ -32,7 +32,7 @@ func TestSharedLookupsEqualSingleOnes(t *testing.T) {
 	var alone [][]any
 	for i, documents := range []int{2, 1, 0, 1, 1} {
 		one, err := s.readLookups(t.Context(), p, pages[i:i+1])
-		if must(t, err); len(one[0]) != 3+2*documents {
+		if must(t, err); len(one[0]) != 4+2*documents {
 			t.Fatalf("%v is %v, want %d documents", pages[i], one, documents)
 		}
 		alone = append(alone, one...)

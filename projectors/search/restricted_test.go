@@ -66,8 +66,8 @@ func TestIngestPipelineShowsNoHiddenMember(t *testing.T) {
 	g := live(t, s, 1).(*Generation)
 	const want = `{"note":"lantern"}`
 	put(t, g, 1, doc("1", want))
-	if stored, err := s.getChecked(t.Context(), "1"); err != nil || bytes.IndexByte(stored.Source, companionEnd) >= 0 {
-		t.Fatalf("the pipeline has not encoded %q again: %v", stored.Source, err)
+	if stored, err := s.getLive(t.Context(), false, []string{"1"}); err != nil || bytes.IndexByte(stored[0].Source, companionEnd) >= 0 {
+		t.Fatalf("the pipeline has not encoded %+v again: %v", stored, err)
 	}
 	hit, _, err := s.Get(t.Context(), "1")
 	held, heldErr := g.Documents(t.Context(), []string{"1"})

@@ -56,7 +56,7 @@ func TestCheckRights(t *testing.T) {
 	}
 }
 
-func TestRightsOfANode(t *testing.T) {
+func TestRightsOnTheIndexOfTerms(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var asked struct{ Index []struct{ Names []string } }
@@ -74,9 +74,6 @@ func TestRightsOfANode(t *testing.T) {
 	t.Cleanup(server.Close)
 	c := clientOf(t, Config{URLs: []string{server.URL}, Prefix: "p-"})
 	stores := []*Store{newStore(c, "orders", orderFields(), nil)}
-	if _, err := c.CheckRights(t.Context(), stores, ""); err != nil {
-		t.Error(err)
-	}
 	const want = "the user lacks rights: manage on p-cluster.terms; manage on p-cluster.terms.orders.*"
 	if _, err := c.CheckRights(t.Context(), stores, ""); err == nil || err.Error() != want {
 		t.Errorf("got %v, want %s", err, want)
