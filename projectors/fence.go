@@ -38,12 +38,10 @@ func (p *projector) isFenced(err error) bool {
 // to another deployment, because the two deployments would keep raising their terms against each other.
 func (gs *generationSet) fencedInfos(ctx context.Context) ([]sink.Info, error) {
 	infos, err := gs.infos(ctx)
-	if err == nil {
-		gs.preview(ctx, liveOf(infos))
-	}
 	if err != nil || gs.cfg.Lease == nil || gs.owned(liveOf(infos)) != nil {
 		return infos, err
 	}
+	gs.preview(ctx, liveOf(infos))
 	if err := gs.fence(ctx); err != nil {
 		return nil, err
 	}
@@ -103,8 +101,8 @@ func (gs *generationSet) reviewTerm(ctx context.Context, store sink.Store, used 
 	}
 	if l, ok := lease.(unshared); ok && l.Unshared() {
 		if err := store.Fence(ctx); errors.Is(err, journal.ErrFenced) { // only the sink can show that
-			return sink.Fatalf("stop one of the two daemons; to keep this one: lanternist rebuild "+gs.wanted.Load().View.Name(),
-				"another process has taken this one's place: %s", err.Error())
+			return displacedError{sink.Fatalf("stop one of the two daemons; to keep this one: lanternist rebuild "+gs.wanted.Load().View.Name(),
+				"another process has taken this one's place: %s", err.Error()), gs}
 		} else if err != nil {
 			return err
 		}
@@ -113,6 +111,20 @@ func (gs *generationSet) reviewTerm(ctx context.Context, store sink.Store, used 
 		return nil
 	}
 	return lease.Raise(ctx, used)
+}
+
+// displacedError means that another daemon has stored a higher term.
+type displacedError struct {
+	error
+	set *generationSet
+}
+
+func (e displacedError) Unwrap() error { return e.error }
+
+// Corrected reports whether another deployment has made its generation live. The runner then stops with that reason.
+func (e displacedError) Corrected(ctx context.Context) bool {
+	infos, err := e.set.wanted.Load().Store.Generations(ctx)
+	return err == nil && e.set.owned(liveOf(infos)) != nil
 }
 
 // leave is called when another process may write the view.

@@ -40,12 +40,11 @@ func (gs *generationSet) setReachable(live sink.Info, def *definition, built boo
 // Surveyed reports whether the result of Reachable is from the present Run.
 func (r *Runner) Surveyed() bool { return r.generations.surveyed.Load() }
 
-// preview lets readers use a live generation of the wanted definition before it is opened. In Postgres, opening needs
-// writes, which the database may refuse for long.
+// preview lets readers use a live generation of the wanted definition before it is opened. Opening needs writes,
+// which a full or read-only sink may refuse for long.
 func (gs *generationSet) preview(ctx context.Context, live sink.Info) {
 	def := gs.wanted.Load()
-	// Only for Postgres: the Redis store treats a peek as a sign that another process writes the view.
-	if gs.cfg.Sink != "postgres" || gs.surveyed.Load() || !def.built(live) || gs.owned(live) != nil {
+	if gs.surveyed.Load() || !def.built(live) {
 		return
 	}
 	cp, found, err := def.Store.PeekCheckpoint(ctx, live.Number)

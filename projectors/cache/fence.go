@@ -36,7 +36,11 @@ func (s *Store) Fence(ctx context.Context) error {
 	if term == 0 {
 		return nil
 	}
-	return s.classify("fence", refusal(runScript(ctx, s.client, fenceScript, []string{s.termKey()}, termText(term)).Err(), term))
+	err := runScript(ctx, s.client, fenceScript, []string{s.termKey()}, termText(term)).Err()
+	if err == nil && s.peeked.Swap(false) {
+		s.checked.Store(nil) // a writer's first check also covers the time in which none ran
+	}
+	return s.classify("fence", refusal(err, term))
 }
 
 // withTerm returns the script, keys and arguments of a change under a term. With term 0 it adds nothing.

@@ -6,7 +6,7 @@ import (
 	"github.com/lanternist/lanternist/projectors/sink"
 )
 
-// PeekCheckpoint reads the checkpoint of a generation that another process writes. From then on, lookups remove nothing,
+// PeekCheckpoint reads the checkpoint of a generation that another process writes. Until a Fence, lookups remove nothing,
 // and reads return ErrUnavailable if Redis has lost a write that the checkpoint covers.
 func (s *Store) PeekCheckpoint(ctx context.Context, number int) (cp sink.Checkpoint, ok bool, err error) {
 	s.peeked.Store(true)

@@ -225,7 +225,10 @@ func (s *Store) opened(info sink.Info, r record, writes int64) *generation {
 	term, fresh := s.term.Load(), &counts{begun: writes}
 	fresh.seen.Store(writes)
 	if term != 0 {
-		fresh.fillsFrom.Store(math.MaxUint64) // until the checkpoint is read
+		fresh.fillsFrom.Store(math.MaxUint64) // until the checkpoint is read under the term
+	}
+	if s.peeked.Load() {
+		term = 0
 	}
 	session := s.Sessions.Open(info, r.Identity, term, fresh, func(last *counts) bool { return last.seen.Load() <= writes })
 	return &generation{store: s, number: info.Number, record: r, keys: generationKeys(s.key, info.Number), session: session}

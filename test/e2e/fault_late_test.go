@@ -23,10 +23,9 @@ func TestFaultLateOldWrite(t *testing.T) {
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "late-old-write", Area: "Sinks",
-		Fault: "A daemon that was replaced while it was paused wakes up with an old write to make, the document was deleted meanwhile, and the shard has restarted",
-		Promise: "The document does not come back: a process that has not been the journal's only writer a moment ago asks the journal before it writes, " +
-			"and stops when another one has appended.",
-		Answer: "nothing: stop the first for good, `systemctl disable --now lanternist` on its machine",
+		Fault:   "A daemon that was replaced while it was paused wakes up with an old write to make, the document was deleted meanwhile, and the shard has restarted",
+		Promise: "The document does not come back: Elasticsearch refuses the term of the first daemon, which then stops.",
+		Answer:  "nothing: stop the first for good, `systemctl disable --now lanternist` on its machine",
 	})
 	server := devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{"wal_sender_timeout": senderTimeout.String()}})
 	database := server.Database()

@@ -18,9 +18,23 @@ import (
 func TestFailedSinkDoesNotHoldTheJournal(t *testing.T) {
 	testplan.Subject(t, "faults-sinks")
 	t.Parallel()
+	fillJournalWithoutRedis(t, "5s", (*faultproxy.Proxy).Refuse)
+}
+
+// The same holds for a Redis that is frozen, before any of its requests has failed.
+func TestFrozenSinkDoesNotHoldTheJournal(t *testing.T) {
+	testplan.Subject(t, "faults-sinks")
+	t.Parallel()
+	fillJournalWithoutRedis(t, "10m", func(p *faultproxy.Proxy) error {
+		p.Hold(faultproxy.Both)
+		return nil
+	})
+}
+
+func fillJournalWithoutRedis(t *testing.T, timeout string, fail func(*faultproxy.Proxy) error) {
 	db, space := devstack.Postgres(t), redisstack.Keys(t)
 	proxy, url := faultproxy.ForURL(t, space.URL())
-	in := installMemos(t, db, db.URL(), fmt.Sprintf("redis: {url: %q, prefix: %q}\njournal: {retention: {size: 1MiB}}", url, space.Prefix()))
+	in := installMemos(t, db, db.URL(), fmt.Sprintf("redis: {url: %q, prefix: %q, timeout: %s}\njournal: {retention: {size: 1MiB}}", url, space.Prefix(), timeout))
 	in.write("views/healthy.yaml", []byte("view: healthy\nfrom: public.memos\nfields: {id: , title: }\npostgres:\n"))
 	d, conn := startMemos(in), db.Conn(t.Context())
 	overflow := func(title string) {
@@ -44,7 +58,7 @@ func TestFailedSinkDoesNotHoldTheJournal(t *testing.T) {
 		})
 	}
 
-	check(t, proxy.Refuse())
+	check(t, fail(proxy))
 	db.Exec("DELETE FROM memos WHERE id = 2", "INSERT INTO memos VALUES (101, 'new')", "UPDATE memos SET title = 'missed' WHERE id = 3")
 	overflow("during the outage")
 	recovers("during the outage")
