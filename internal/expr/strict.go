@@ -36,6 +36,8 @@ func (s Strictness) strictFunction(name string) function {
 		return strictIn
 	case name == overloads.Size && s == StrictPresence:
 		return strictSize
+	case name == overloads.TypeConvertType && s == StrictPresence:
+		return strictType
 	}
 	return nil
 }
@@ -69,11 +71,16 @@ func strictEqual(a, b ref.Val) ref.Val {
 		return types.NullValue
 	case a.Type() == types.ListType:
 		x, y := elements(a.(traits.Lister)), elements(b.(traits.Lister))
-		if slices.EqualFunc(x, y, func(v, w ref.Val) bool { return strictEqual(v, w) != types.False }) {
+		if hasOtherType(x, y) || hasOtherType(y, x) {
 			return types.NullValue
 		}
 	}
 	return types.False
+}
+
+// hasOtherType reports whether a list has an element that cannot be compared with the first one of another list.
+func hasOtherType(list, other []ref.Val) bool {
+	return len(other) > 0 && slices.ContainsFunc(list, func(v ref.Val) bool { return strictEqual(v, other[0]) == types.NullValue })
 }
 
 // strictIn is false only if the value differs from each element of a list. A name that an object lacks is missing.
@@ -109,6 +116,14 @@ func strictIn(c *call, f *frame, args []ref.Val) ref.Val {
 // strictSize has no result for an object or the empty text, which would pass for an empty list.
 func strictSize(c *call, f *frame, args []ref.Val) ref.Val {
 	if args[0].Type() == types.MapType || args[0] == types.String("") {
+		return c.null(f, c.nullOperand(f, 0))
+	}
+	return nil
+}
+
+// strictType has no result for null.
+func strictType(c *call, f *frame, args []ref.Val) ref.Val {
+	if args[0] == types.NullValue {
 		return c.null(f, c.nullOperand(f, 0))
 	}
 	return nil

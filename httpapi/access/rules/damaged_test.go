@@ -15,7 +15,7 @@ import (
 // claimTests are conditions on the claims of intactClaims.
 var claimTests = []string{
 	"user.role == 'a'", "user.role != 'a'", "user.role in ['a', 'b']", "user.role.startsWith('a')", "user['role'] == 'b'",
-	"'a' in user.roles", "user.role in user.roles", "user.roles == ['a']", "user.roles != []", "user.roles[0] != 'a'", "size(user.roles) == 0",
+	"'a' in user.roles", "user.role in user.roles", "user.roles == ['a']", "user.roles != ['a', 'b']", "user.roles != []", "user.roles[0] != 'a'", "size(user.roles) == 0",
 	"user.roles.exists(r, r == 'a')", "user.roles.all(r, r != 'a')", "user.roles.exists_one(r, r == 'a')", "size(user.roles.filter(r, r == 'a')) == 0",
 	"user.guest", "user.guest == true", "user.guest != true", "user.org == 1", "user.org != 1", "user.org < 2", "user.org in [1]", "user.org == user.home",
 	"has(user.role)", "has(user.app.plan)", "'role' in user", "'plan' in user.app", "user.role == null", "user.role != null",
@@ -152,9 +152,10 @@ func TestResultsOfConditions(t *testing.T) {
 		"when is false": {"user.role == 'b'", "'c' in user.roles", "user.role == null", "!has(user.role)", "user.absent && user.level > 2"},
 		"user.empty is missing or has another type": {
 			"user.empty != 'a'", "!(user.empty in ['a'])", "has(user.empty)", "user.empty == null", "user.empty ? false : true",
+			"type(user.empty) != string",
 		},
 		"user.roles is missing or has another type":  {"user.roles != 'a'", "'a' != user.roles", "!(user.roles in ['a'])"},
-		"user.mixed is missing or has another type":  {"!('b' in user.mixed)"},
+		"user.mixed is missing or has another type":  {"!('b' in user.mixed)", "user.mixed != ['a', 'b']"},
 		"user.absent is missing or has another type": {"!has(user.absent)"},
 		"user.absent is absent":                      {"user.absent != 'a'", "coalesce(user.absent, true)"},
 	} {
