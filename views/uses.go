@@ -67,3 +67,15 @@ func (v *View) EachColumn(visit func(tenants string, table *row.Schema, c *row.C
 		}
 	})
 }
+
+// ShownColumn returns the qualified name of a matching column whose value is a field of the documents, or "".
+func (v *View) ShownColumn(matches func(table *row.Schema, c *row.Column) bool) (name string) {
+	v.eachTable(func(_ string, o *object) {
+		for _, at := range o.shown {
+			if c := &o.slots[at].column; matches(o.schema, c) {
+				name = o.schema.QualifiedName() + "." + c.Name
+			}
+		}
+	})
+	return name
+}

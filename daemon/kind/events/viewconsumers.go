@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/daemon/sensitive"
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
@@ -26,6 +27,10 @@ func CheckConsumedViews(cfg *config.Config, compiled []*views.View) (problems, o
 	for _, v := range compiled {
 		names = append(names, v.Name())
 	}
+	secrets := sensitive.SecretsOf(cfg)
+	isSecret := func(s *row.Schema, c *row.Column) bool {
+		return !slices.Contains(s.Key, s.Column(c.Name)) && secrets.Has(c, []*row.Schema{s})
+	}
 	for _, name := range slices.Sorted(maps.Keys(cfg.Events.Consumers)) {
 		c, at := cfg.Events.Consumers[name], "events.consumers."+name
 		switch i := slices.Index(names, c.View); {
@@ -39,6 +44,9 @@ func CheckConsumedViews(cfg *config.Config, compiled []*views.View) (problems, o
 		default:
 			for _, problem := range consumerRules(&c).CheckForView(compiled[i].Fields()) {
 				ofRules = append(ofRules, cfg.Problem(at, problem))
+			}
+			if column := compiled[i].ShownColumn(isSecret); column != "" {
+				ofRules = append(ofRules, cfg.Problem(at+".view", "view "+c.View+" shows a secret: "+row.SecretError(column).Error()))
 			}
 		}
 	}
