@@ -195,7 +195,7 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 		r.placer, r.runners.dutyOf = l.Placer, l.Placer.Duty
 		l.Placer.Attach(&LeaderViews{Stores: d.Stores, Steps: r.steps, reconciler: r})
 	} else {
-		terms, err := d.TakeTerm(ctx)
+		terms, err := stores.TakeTerm(ctx, d.Stores)
 		if err != nil {
 			return err
 		}

@@ -30,7 +30,7 @@ type Terms struct {
 }
 
 // TakeTerm stores a new term for this process, which must be the writer of the stores.
-func (s *Stores) TakeTerm(ctx context.Context) (*Terms, error) {
+func TakeTerm(ctx context.Context, s *Stores) (*Terms, error) {
 	var stored storedTerm
 	text, found, err := s.Control.Get(ctx, keyTerm)
 	if found {
