@@ -41,9 +41,15 @@ func (gs *generationSet) fencedInfos(ctx context.Context) ([]sink.Info, error) {
 	if err != nil || gs.cfg.Lease == nil || gs.owned(liveOf(infos)) != nil {
 		return infos, err
 	}
-	gs.preview(ctx, liveOf(infos))
-	if err := gs.fence(ctx); err != nil {
-		return nil, err
+	fences := 1
+	if gs.term.Load() == 0 && len(infos) > 0 && !gs.preview(ctx, liveOf(infos)) {
+		fences = 2 // a daemon with another state may have used the same term, and the second fence raises it
+	}
+	for range fences {
+		gs.fenced.Store(false)
+		if err := gs.fence(ctx); err != nil {
+			return nil, err
+		}
 	}
 	return gs.infos(ctx) // the former holder may have changed them before the fence
 }

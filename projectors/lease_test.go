@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -320,4 +321,41 @@ func TestUnsharedLeaseYieldsToAHigherTerm(t *testing.T) {
 	check(t, r.Rebuild(t.Context(), nil))
 	s.reach(r, lsn)
 	wantDocuments(t, store.memory, s.documents(view))
+}
+
+// After a start-over, the new state gives the same terms again. A late request of the old daemon has such a term.
+func TestTermOfAnotherStateIsNotUsedAgain(t *testing.T) {
+	view, store := compile(t, orderView), &termSink{memory: newMemory()}
+	for _, want := range []uint64{1, 2} {
+		s := newSource(t, view)
+		r := s.runner(view, &termStore{termSink: store}, (&duty{}).take().configure)
+		stop := s.run(r)
+		s.reach(r, s.commit(insert(orders, "1", "1", "new")))
+		if _ = stop(); store.storedTerm() != want {
+			t.Errorf("the sink has term %d, want %d", store.storedTerm(), want)
+		}
+	}
+}
+
+// The sink returns to a state from before the definition was changed. Its documents must not answer a token.
+func TestEarlierDefinitionIsNotFollowedAfterALoss(t *testing.T) {
+	before, after := compile(t, orderView), compile(t, strings.Replace(orderView, "draft", "hidden", 1))
+	s, store := newSource(t, before, after), newMemory()
+	r := s.runner(before, store, func(c *Config) {
+		c.Compile = func(context.Context, sink.Info) (Definition, error) {
+			return Definition{View: before, Store: store}, nil
+		}
+	})
+	s.run(r)
+	s.reach(r, s.commit(insert(orders, "1", "1", "hidden")))
+	check(t, r.Redefine(t.Context(), Definition{View: after, Store: store}, nil))
+	var lost atomic.Bool
+	store.script(func(operation string) error {
+		if operation == "write" && !lost.Swap(true) {
+			return errors.Join(store.Promote(t.Context(), 1), sink.ErrLost)
+		}
+		return nil
+	}, nil)
+	s.reach(r, s.commit(insert(orders, "2", "1", "new")))
+	wantDocuments(t, store, s.documents(after))
 }

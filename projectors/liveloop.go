@@ -28,6 +28,7 @@ func (s *supervisor) follow(ctx context.Context) (err error) {
 	defer cancel(errNotFollowing)
 	beside.Go(func() { gs.retireLeftovers(ctx) })
 	beside.Go(func() { gs.watchSink(ctx) })
+	gs.lost = nil
 	gs.observers.open(l.u)
 	l.u.reached()
 	s.publish(stage{ctx: ctx})
@@ -38,6 +39,7 @@ func (s *supervisor) follow(ctx context.Context) (err error) {
 	if errors.Is(err, sink.ErrLost) || errors.Is(err, errNotLive) {
 		gs.watermark.reset(mirror.Progress{}) // until the sink's checkpoint is read
 		gs.shown.Store(nil)
+		gs.lost = l.u.def
 	}
 	l.u.stop(ctx, ctx.Err() != nil)
 	gs.mailbox.publish(stage{phase: s.phase}) // without ctx, so that no caller gets the ended one again

@@ -85,6 +85,9 @@ func (gs *generationSet) openLive(ctx context.Context, live sink.Info) (*updater
 		gs.stale.Store(cp.Stale)
 	}
 	gs.setReachable(live, def, changed == nil)
+	if err == nil && gs.lost != nil && !gs.lost.built(live) && !gs.wanted.Load().built(live) {
+		cp, err = sink.Checkpoint{}, errBuild{"the sink has gone back to an earlier definition"} // which no token may read
+	}
 	if err == nil {
 		err = gs.awaitMirror(ctx, cp)
 	}

@@ -40,20 +40,20 @@ func (gs *generationSet) setReachable(live sink.Info, def *definition, built boo
 // Surveyed reports whether the result of Reachable is from the present Run.
 func (r *Runner) Surveyed() bool { return r.generations.surveyed.Load() }
 
-// preview lets readers use a live generation of the wanted definition before it is opened. Opening needs writes,
-// which a full or read-only sink may refuse for long.
-func (gs *generationSet) preview(ctx context.Context, live sink.Info) {
+// preview lets readers use a live generation of the wanted definition before it is opened. Opening needs writes, which a
+// full or read-only sink may refuse for long. It reports whether the journal continues the generation's checkpoint.
+func (gs *generationSet) preview(ctx context.Context, live sink.Info) (continues bool) {
 	def := gs.wanted.Load()
-	if gs.surveyed.Load() || !def.built(live) {
-		return
-	}
 	cp, found, err := def.Store.PeekCheckpoint(ctx, live.Number)
 	if err != nil || !found {
-		return // opening the generation reports it
+		return false // opening the generation reports it
 	}
-	gs.stale.Store(cp.Stale)
-	gs.status.live.Store(int64(live.Number))
-	gs.setReachable(live, def, true)
+	if !gs.surveyed.Load() && def.built(live) {
+		gs.stale.Store(cp.Stale)
+		gs.status.live.Store(int64(live.Number))
+		gs.setReachable(live, def, true)
+	}
+	return gs.holds(cp) == nil && gs.beforeGap(cp) == nil
 }
 
 // addReachable records a generation before it is promoted. undo removes it again.

@@ -26,7 +26,7 @@ func (s *Store) Retire(ctx context.Context, number int) error {
 		return s.classify("retire generation", err)
 	}
 	if strings.HasPrefix(live, strconv.Itoa(number)+":") {
-		return s.classify("retire generation", sink.Fatalf("promote another generation first", "%d is live", number))
+		return s.classify("retire generation", fmt.Errorf("%d: %w", number, sink.ErrLive))
 	}
 	_, ok, err := s.record(ctx, number)
 	if err != nil || !ok {

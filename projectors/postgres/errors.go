@@ -17,6 +17,7 @@ import (
 const (
 	codeUndefinedTable     = "42P01"
 	codeUndefinedColumn    = "42703"
+	codeNoUniqueIndex      = "42P10" // for ON CONFLICT
 	codeUndefinedSchema    = "3F000"
 	codeUndefinedFile      = "58P01"
 	codeDenied             = "42501"
@@ -85,6 +86,8 @@ func isLasting(err error) bool {
 	case !ok || len(e.Code) != 5:
 		return false
 	case isMissing(err): // the next attempt creates the table, or finds that the generation is lost
+		return false
+	case e.Code == codeNoUniqueIndex: // pg_restore creates the keys last
 		return false
 	case e.Code == codeUniqueViolation && e.SchemaName == "pg_catalog": // two transactions have created the same object
 		return false

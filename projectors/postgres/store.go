@@ -264,7 +264,7 @@ func (s *Store) Retire(ctx context.Context, number int) error {
 			return nil
 		}
 		if err == nil && r.Live {
-			err = sink.Fatalf("promote another generation first", "the generation is live")
+			err = sink.ErrLive
 		}
 		if err == nil {
 			err = s.hide(ctx, tx, r)

@@ -83,12 +83,12 @@ func (s *Store) aliasIsOurs(listed map[string]indexState) error {
 		switch {
 		case !behind && index != s.names.alias, s.names.owns(index):
 		case index == s.names.alias:
-			return sink.Fatalf(fmt.Sprintf("%s; if the name becomes free instead: lanternist rebuild %s", s.client.otherPrefix(), s.view),
-				"%w: there is an index named %s, where the view's alias is to be", sink.ErrNameTaken, index)
+			return foreignIndexError{sink.Fatalf(s.client.otherPrefix()+"; or make the name free",
+				"%w: there is an index named %s, where the view's alias is to be", sink.ErrNameTaken, index), s}
 		default:
-			return sink.Fatalf(fmt.Sprintf(`%s; or, if the alias was moved there by mistake: curl -X POST %s/_aliases -H 'Content-Type: application/json' -d '{"actions":[{"remove":{"index":%q,"alias":%q}}]}' ; then: lanternist rebuild %s`,
-				s.client.otherPrefix(), s.client.shown(), index, s.names.alias, s.view),
-				"%w: alias %s points to index %s, which is not one of view %s", sink.ErrNameTaken, s.names.alias, index, s.view)
+			return foreignIndexError{sink.Fatalf(fmt.Sprintf(`%s; or, if the alias was moved there by mistake: curl -X POST %s/_aliases -H 'Content-Type: application/json' -d '{"actions":[{"remove":{"index":%q,"alias":%q}}]}'`,
+				s.client.otherPrefix(), s.client.shown(), index, s.names.alias),
+				"%w: alias %s points to index %s, which is not one of view %s", sink.ErrNameTaken, s.names.alias, index, s.view), s}
 		}
 	}
 	return nil

@@ -144,8 +144,8 @@ func (s *Store) own(listed map[string]indexState) (map[string]indexState, error)
 	return states, nil
 }
 
-// foreignIndexError means that an index lacks Lanternist's description. So does a clone until its shard has started. A
-// runner that the error has stopped starts again when that has changed.
+// foreignIndexError means that an index which is not Lanternist's has one of its names. A clone looks like that until its
+// shard has started. A runner that the error has stopped starts again when that has changed.
 type foreignIndexError struct {
 	error
 	store *Store
@@ -153,10 +153,10 @@ type foreignIndexError struct {
 
 func (e foreignIndexError) Unwrap() error { return e.error }
 
-// Corrected reports whether the view's indices and the index of terms have their descriptions.
+// Corrected reports whether no other index has a name of the view, or that of the index of terms.
 func (e foreignIndexError) Corrected(ctx context.Context) bool {
 	listed, err := e.store.list(ctx)
 	_, foreign := e.store.own(listed)
 	_, foreignTerms := e.store.storedTerms(listed, math.MaxUint64)
-	return errors.Join(err, foreign, foreignTerms) == nil
+	return errors.Join(err, foreign, foreignTerms, e.store.aliasIsOurs(listed)) == nil
 }

@@ -131,3 +131,25 @@ func TestCheckpointReplacesTheOneBefore(t *testing.T) {
 		}
 	}
 }
+
+// A snapshot from before a promotion is restored with its aliases.
+func TestAliasOnTwoGenerations(t *testing.T) {
+	t.Parallel()
+	s, _ := orders(t, client(t))
+	live(t, s, 2)
+	if err := s.client.updateAliases(t.Context(), addAlias(s.names.generation(1).index, s.names.alias, false)); err != nil {
+		t.Fatal(err)
+	}
+	if infos, err := s.Generations(t.Context()); err != nil || infos[0].Live || infos[1].Live {
+		t.Errorf("generations: %+v, %v", infos, err)
+	}
+	if _, err := s.Create(t.Context(), sink.Info{Number: 1}); !errors.Is(err, sink.ErrLost) {
+		t.Errorf("create over a restored generation: %v", err)
+	}
+	if err := s.Promote(t.Context(), 2); err != nil {
+		t.Fatal(err)
+	}
+	if infos, err := s.Generations(t.Context()); err != nil || infos[0].Live || !infos[1].Live {
+		t.Errorf("generations after the promotion: %+v, %v", infos, err)
+	}
+}

@@ -190,6 +190,9 @@ func (s *Store) page(ctx context.Context, p *plan, body object, at cursor) (*que
 		if p.Query.Cursor == "" || !errors.Is(err, sink.ErrUnanswered) { // otherwise the cursor can be used again
 			c.release(ctx, at.PIT)
 		}
+		if p.Query.Cursor == "" && errors.Is(err, query.ErrCursorExpired) { // the index was closed or replaced just now
+			err = fmt.Errorf("search %s: %w", s.view, query.ErrUnavailable)
+		}
 		return nil, err
 	}
 	before := at.PIT

@@ -90,11 +90,16 @@ func (s *Store) Generations(ctx context.Context) ([]sink.Info, error) {
 	if err := s.aliasIsOurs(listed); err != nil {
 		return nil, err
 	}
-	infos := make([]sink.Info, 0, len(states))
+	infos, live := make([]sink.Info, 0, len(states)), 0
 	for _, state := range states {
 		info := state.Mappings.Meta.Lanternist.Info
-		_, info.Live = state.Aliases[s.names.alias]
+		if _, info.Live = state.Aliases[s.names.alias]; info.Live {
+			live++
+		}
 		infos = append(infos, info)
+	}
+	for i := range infos { // a restore may bring the alias back to an older index; the runner then promotes the newest
+		infos[i].Live = infos[i].Live && live == 1
 	}
 	slices.SortFunc(infos, func(a, b sink.Info) int { return cmp.Compare(a.Number, b.Number) })
 	return infos, nil
@@ -263,7 +268,7 @@ func (s *Store) Retire(ctx context.Context, number int) error {
 	}
 	index := s.names.generation(number).index
 	if _, live := state.Aliases[s.names.alias]; live {
-		return sink.Fatalf("promote another generation first", "retire %s: the generation is live", index)
+		return fmt.Errorf("retire %s: %w", index, sink.ErrLive)
 	}
 	if err := s.deleteIndex(ctx, index); err != nil {
 		return fmt.Errorf("retire %s: %w", index, err)

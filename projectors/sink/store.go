@@ -19,6 +19,9 @@ var ErrNoGeneration = errors.New("no such generation")
 // it finds there, or builds a new generation.
 var ErrLost = errors.New("the sink lost documents")
 
+// ErrLive is the error of Store.Retire for the live generation. A runner only gets it from a sink that has gone back.
+var ErrLive = Fatalf("promote another generation first", "the generation is live: %w", ErrLost)
+
 // ErrNameTaken in the chain of an error means that another program has an index, a table or a key with a name that the
 // view needs.
 var ErrNameTaken = errors.New("the name is taken")
@@ -98,7 +101,7 @@ type Store interface {
 	// Promote sends readers to the generation, and away from every other one, in one atomic step. Promoting the live
 	// generation changes nothing.
 	Promote(ctx context.Context, number int) error
-	// Retire removes a generation with its documents and checkpoint. It returns an error for the live one, and none if
+	// Retire removes a generation with its documents and checkpoint. It returns ErrLive for the live one, and nil if
 	// the generation does not exist.
 	Retire(ctx context.Context, number int) error
 	// Drop removes every generation, the live one included. A view that the sink does not hold is no error.

@@ -155,7 +155,7 @@ func TestFaultIndexReplacedByAForeignOne(t *testing.T) {
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "index-replaced", Area: "Sinks", Fault: "Somebody deletes the live index and creates one of the alias' name, as a client does that writes to it.",
 		Promise: "The projector stops, names the index, and prints the command; nothing is written into it, and nothing of it is deleted by us.",
-		Answer:  "another `elasticsearch.prefix`, or `lanternist rebuild VIEW` once the name is free, as printed"})
+		Answer:  "another `elasticsearch.prefix`; or nothing, once the name is free"})
 	w := newWard(t, options{})
 	w.begin()
 	alias := w.searchPrefix + "parcels"
@@ -166,7 +166,6 @@ func TestFaultIndexReplacedByAForeignOne(t *testing.T) {
 		t.Errorf("the hint is %q", hint)
 	}
 	w.raw(http.MethodDelete, "/"+alias, nil)
-	w.rebuilds(hint)
 	w.heals(r)
 }
 
@@ -175,7 +174,7 @@ func TestFaultAliasPointsElsewhere(t *testing.T) {
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "alias-elsewhere", Area: "Sinks", Fault: "Somebody points the view's alias to an index of their own.",
 		Promise: "The projector stops, names the index, and prints the command; the other index is left alone.",
-		Answer:  "`curl -X POST …/_aliases` to take the alias away, then `lanternist rebuild VIEW`, as printed"})
+		Answer:  "`curl -X POST …/_aliases` to take the alias away, as printed"})
 	w := newWard(t, options{})
 	w.begin()
 	alias, theirs := w.searchPrefix+"parcels", w.searchPrefix+"theirs"
@@ -189,7 +188,6 @@ func TestFaultAliasPointsElsewhere(t *testing.T) {
 		t.Fatalf("the hint is %q", hint)
 	}
 	w.elasticsearch(http.MethodPost, m[1], json.RawMessage(m[2]), nil)
-	w.rebuilds(hint)
 	w.heals(r)
 }
 

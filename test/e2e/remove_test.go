@@ -136,11 +136,11 @@ func (w *smallInstallation) neighbour() {
 	}
 }
 
-// onlyNeighbour checks that only the other deployment's data is left.
+// onlyNeighbour checks that only the other deployment's data is left, with the index of terms that it may use.
 func (w *smallInstallation) onlyNeighbour() {
 	w.t.Helper()
 	key := w.cachePrefix + "{neighbour}:"
-	want := strings.Join([]string{"index " + w.searchPrefix + "neighbour-g1", "key " + key + "g1:identity", "key " + key + "generations", "key " + key + "live", ""}, "\n")
+	want := strings.Join([]string{"index " + w.searchPrefix + "cluster.terms", "index " + w.searchPrefix + "neighbour-g1", "key " + key + "g1:identity", "key " + key + "generations", "key " + key + "live", ""}, "\n")
 	if has := w.holdings(); has != want {
 		w.t.Errorf("there are:\n%s\nwant:\n%s", has, want)
 	}
