@@ -91,7 +91,8 @@ func (b Bindings) rename(s *row.Schema, use ColumnUse, h history) (*row.Schema, 
 		}
 	}
 	isBound := func(v *row.Schema) bool { return slices.Contains(numbers, numberOf(v, use.Column)) }
-	earlier := slices.DeleteFunc(slices.Clone(h.all), func(v *row.Schema) bool { return v.ID >= s.ID })
+	// The latest definition follows all others, even if it has a low ID because the table has returned to it.
+	earlier := slices.DeleteFunc(slices.Clone(h.all), func(v *row.Schema) bool { return v.ID >= s.ID && s.ID != h.latest.ID })
 	if slices.ContainsFunc(earlier, isBound) && numberOf(h.latest, use.Column) != 0 && !isBound(h.latest) {
 		return s, checkSwap(s, use, earlier)
 	}

@@ -47,7 +47,8 @@ type changeKind struct {
 
 type namedTable struct {
 	table   *row.Schema
-	renames int // how many the registry had
+	renames int         // how many the registry had
+	latest  *row.Schema // the table's definition at that time
 }
 
 // NewNames returns the names of one version of a file.
@@ -55,14 +56,25 @@ func NewNames(r Reading, t Tables) *Names { return &Names{reading: r, tables: t}
 
 // Table returns the definition of an event's table, with the names that the file has. It is ev.Schema itself if they do
 // not differ. An error has the name that the event lacks, and the correction of the file.
-func (n *Names) Table(ev *event.Event) (*row.Schema, error) {
+func (n *Names) Table(ev *event.Event) (*row.Schema, error) { return n.table(ev, false) }
+
+// Admit returns the error of Table for an event that is yet to be handed on. A migration can lead back to a definition
+// that was admitted before, so Admit decides again after each one. Table keeps its answer for the admitted events.
+func (n *Names) Admit(ev *event.Event) error {
+	_, err := n.table(ev, true)
+	return err
+}
+
+func (n *Names) table(ev *event.Event, isNew bool) (*row.Schema, error) {
 	s := ev.Schema
 	if s == nil || ev.Derived || s.Namespace == "lanternist" || tablename.IsLedger(s.Name) {
 		return s, nil
 	}
 	kind, renames := changeKind{s, ev.Op}, len(n.tables.Registry.Renames())
-	if stored, ok := n.known.Load(kind); ok && stored.(namedTable).renames == renames {
-		return stored.(namedTable).table, nil
+	latest, _ := n.tables.Registry.Latest(s.OID)
+	stored, _ := n.known.Load(kind)
+	if known, ok := stored.(namedTable); ok && known.renames == renames && (!isNew || known.latest == latest) {
+		return known.table, nil
 	}
 	h := n.historyOf(s)
 	named, err := n.nameTable(ev.Op, s, h)
@@ -77,7 +89,7 @@ func (n *Names) Table(ev *event.Event) (*row.Schema, error) {
 	if err != nil {
 		return s, err
 	}
-	n.known.Store(kind, namedTable{named, renames})
+	n.known.Store(kind, namedTable{named, renames, latest})
 	return named, nil
 }
 

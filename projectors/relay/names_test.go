@@ -216,6 +216,65 @@ func TestNamesMeanTheColumnsOfTheirApply(t *testing.T) {
 	}
 }
 
+// migrations is the history of a table with the columns of definition.
+type migrations struct {
+	*testing.T
+	consumers.Tables
+}
+
+func newMigrations(t *testing.T) *migrations {
+	store, err := control.OpenPebble(t.TempDir(), slog.New(slog.DiscardHandler))
+	check(t, err)
+	t.Cleanup(func() { check(t, store.Close()) })
+	registry, err := schemas.Open(t.Context(), store)
+	check(t, err)
+	return &migrations{t, consumers.Tables{Registry: registry, Captured: registry.Tables}}
+}
+
+// insert registers a definition, and returns a row of it whose second column is 7. The others are 1.
+func (m *migrations) insert(s *row.Schema) *event.Event {
+	s, err := m.Registry.Register(m.Context(), s)
+	check(m.T, err)
+	values := slices.Repeat([]*string{new("1")}, len(s.Columns))
+	values[1] = new("7")
+	return &event.Event{Op: event.Insert, Schema: s, After: row.Of(values...)}
+}
+
+// apply returns the route of a file that selects the rows in which a column is over 5.
+func (m *migrations) apply(column string) (*Route, *consumers.Names) {
+	m.Bindings = m.Bindings.Next(column, []string{column}, m.Registry.Tables(), m.Registry)
+	set, err := consumers.New(map[string]consumers.Config{"c": {}}, nil)
+	check(m.T, err)
+	consumer, err := set.Get("c")
+	check(m.T, err)
+	route, err := NewRoute(Rules{When: "data.after." + column + " > 5"})
+	check(m.T, err)
+	return route, route.Follow(consumer, m.Tables)
+}
+
+func TestConsumerWaitsAtASwapBackToAnEarlierDefinition(t *testing.T) {
+	m := newMigrations(t)
+	backlog := m.insert(definition("1 orders id a b"))
+	m.insert(definition("1 orders id b a"))
+	route, names := m.apply("b")
+	check(t, names.Admit(backlog))
+
+	later := m.insert(definition("1 orders id a b"))
+	if err := names.Admit(later); !strings.Contains(fmt.Sprint(err), `swapped names with "a"`) {
+		t.Errorf("after the second swap: %v", err)
+	}
+	if got := fateOf(route, backlog); got != "sent" {
+		t.Errorf("the admitted change: %s", got)
+	}
+	for _, c := range [][2]string{{"b", "skipped"}, {"a", "sent"}} {
+		route, names = m.apply(c[0])
+		check(t, names.Admit(later))
+		if got := fateOf(route, later); got != c[1] {
+			t.Errorf("after an apply with %s: got %s, want %s", c[0], got, c[1])
+		}
+	}
+}
+
 func TestFilterDoesNotGuessUnknownValues(t *testing.T) {
 	s := definition("1 orders id total")
 	const refused, becomes = "permanent: ", "data.after.total > 5 && data.before.total <= 5"

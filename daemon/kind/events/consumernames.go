@@ -49,7 +49,7 @@ func BindColumns(ctx context.Context, h *kind.Host, t kind.Target, def *kind.Def
 
 // AdmitNames returns the error with which a projector waits before a change that lacks a name of its file, or nil.
 func AdmitNames(names *consumers.Names, ev *event.Event) error {
-	if _, err := names.Table(ev); err != nil {
+	if err := names.Admit(ev); err != nil {
 		return sink.Fatalf("correct the file, and run `lanternist apply`; it then continues with this change, and misses none",
 			"it waits at the change %s: %w", ev.Offset, err)
 	}
