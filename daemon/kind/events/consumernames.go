@@ -5,8 +5,10 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"math"
 	"slices"
 
+	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
@@ -16,6 +18,7 @@ import (
 	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/projectors/stream"
+	"github.com/lanternist/lanternist/store/control"
 )
 
 // BindingRecords begins the keys of consumers.Bindings in the control store. The name of the object follows.
@@ -29,12 +32,15 @@ func BindColumns(ctx context.Context, h *kind.Host, t kind.Target, def *kind.Def
 		return tables, nil
 	}
 	key, open, present := BindingRecords+def.Name, def.Open, t.Tables
-	if _, err := jsonrecord.Read(ctx, h.Control, key, jsonrecord.First, &tables.Bindings); err != nil {
-		return tables, fmt.Errorf("read which columns %s reads: %w", def.Name, err)
-	}
+	found, err := jsonrecord.Read(ctx, h.Control, key, jsonrecord.First, &tables.Bindings)
 	file := fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, def.Settings)))
-	if t.File == nil && file != tables.Bindings.File { // a start applies only a changed file
-		present = t.Now.CapturedTables()
+	if err == nil && t.File == nil && file != tables.Bindings.File { // a start applies only a changed file
+		if present = t.Now.CapturedTables(); !found {
+			present, err = tablesLastRead(ctx, h.Control, def.Name, present)
+		}
+	}
+	if err != nil {
+		return tables, fmt.Errorf("read which columns %s reads: %w", def.Name, err)
 	}
 	tables.Bindings = tables.Bindings.Next(file, names, present, h.Registry)
 	def.Rules += fmt.Sprint(tables.Bindings.Numbers)
@@ -43,6 +49,26 @@ func BindColumns(ctx context.Context, h *kind.Host, t kind.Target, def *kind.Def
 			return nil, fmt.Errorf("store which columns %s reads: %w", def.Name, err)
 		}
 		return open(ctx, o)
+	}
+	return tables, nil
+}
+
+// shapeRecords and an OID are the key under which package ingest stores the cdc.Shape that it has last checked.
+const shapeRecords = "ingest/shape/"
+
+// tablesLastRead returns tables as they were before the daemon stopped, or unchanged if the object is new. Older
+// releases stored no bindings, and the registry already has the migrations that ran since the stop.
+func tablesLastRead(ctx context.Context, store control.Store, object string, tables []*row.Schema) ([]*row.Schema, error) {
+	if _, exists, err := store.Get(ctx, kind.StreamCheckpoints+object); !exists {
+		return tables, err
+	}
+	tables = slices.Clone(tables)
+	for i, now := range tables {
+		var was cdc.Shape
+		if _, err := jsonrecord.Read(ctx, store, fmt.Sprint(shapeRecords, now.OID), math.MaxInt, &was); err != nil { // all formats have the definition
+			return nil, err
+		}
+		tables[i] = cmp.Or(was.Definition, now)
 	}
 	return tables, nil
 }
