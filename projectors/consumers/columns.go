@@ -21,6 +21,34 @@ func (uses columnUses) has(setting, column string) bool {
 	return slices.ContainsFunc(uses, func(u ColumnUse) bool { return u.Setting == setting && u.Column == column })
 }
 
+// number returns s with likely numbers from the positions of its columns, if it lacks a used name. Older releases stored
+// no number for a name that existed only between two migrations. The columns that an earlier definition shares with the
+// latest are in every definition between them, so they are the columns of s if it has no others.
+func (uses columnUses) number(s *row.Schema, h history) *row.Schema {
+	if s.Width != 0 || !slices.ContainsFunc(uses, func(u ColumnUse) bool { return s.Column(u.Column) < 0 }) {
+		return s
+	}
+	for i, was := range h.all {
+		isLatest := slices.EqualFunc(was.Columns, h.latest.Columns, func(a, b row.Column) bool { return a.Name == b.Name })
+		if was.ID >= s.ID || i > 0 && isLatest { // the catalog's definition may be registered before the stream's older one
+			continue
+		}
+		kept := slices.DeleteFunc(slices.Clone(h.latest.Columns), func(c row.Column) bool {
+			return c.Number == 0 || !slices.ContainsFunc(was.Columns, func(old row.Column) bool { return old.Number == c.Number })
+		})
+		fits := func(c, k row.Column) bool { return c.Type.OID == k.Type.OID && (c.Likely == 0 || c.Likely == k.Number) }
+		if slices.EqualFunc(s.Columns, kept, fits) {
+			numbered := *s
+			numbered.Columns = slices.Clone(s.Columns)
+			for at := range kept {
+				numbered.Columns[at].Likely = kept[at].Number
+			}
+			return &numbered
+		}
+	}
+	return s
+}
+
 // rename returns s with the used names that its columns have in later definitions, or s itself if there are none.
 func (uses columnUses) rename(s *row.Schema, later []*row.Schema) *row.Schema {
 	for _, use := range uses {
@@ -67,6 +95,8 @@ func (uses columnUses) check(s *row.Schema, h history, isInAnyTable func(column 
 			why = "does not exist; correct the name, or run the migration that renames a column to it"
 		case presence == row.NotYet:
 			why = "was added after the next change; test for it with has(), and decide about such changes by other columns"
+		case presence == row.Nameless && h.latest.Column(use.Column) >= 0:
+			why = "is missing or has another name in the next change; test for it with has(), and read the other name or other columns in such changes"
 		default:
 			why = "was dropped; remove it, or test for it with has()"
 		}

@@ -80,6 +80,7 @@ func (n *Names) table(ev *event.Event, isNew bool) (*row.Schema, error) {
 	named, err := n.nameTable(ev.Op, s, h)
 	if typ := event.Type(ev.Op, named); err == nil && ev.Op != event.Truncate && n.reading.Reads(typ) {
 		uses := columnUses(n.reading.Columns(typ))
+		named = uses.number(named, h)
 		for i := 0; i < len(uses) && err == nil; i++ {
 			named, err = n.tables.Bindings.rename(named, uses[i], h)
 		}

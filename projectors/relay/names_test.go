@@ -275,6 +275,40 @@ func TestConsumerWaitsAtASwapBackToAnEarlierDefinition(t *testing.T) {
 	}
 }
 
+// Older releases stored the definition between two renames without a number for the column.
+func TestConsumerReadsAColumnWithoutANumber(t *testing.T) {
+	const unknown = "has another name"
+	for _, c := range []struct{ history, want string }{ // the definition with c has no numbers
+		{"id a n; id c n; id e n", "sent"},
+		{"id a n; id e n; id c n", "sent"},
+		{"id e n; id c n", "sent"},
+		{"id a n; id c n; id e n m", "sent"},
+		{"id a; id c; id - e", unknown},
+		{"id a; id - e; id c", unknown},
+	} {
+		m := newMigrations(t)
+		var between *event.Event
+		var latest *row.Schema
+		for columns := range strings.SplitSeq(c.history, "; ") {
+			s := definition("1 orders " + columns)
+			if s.Column("c") < 0 {
+				latest = m.insert(s).Schema
+				continue
+			}
+			s.Width = 0
+			for i := range s.Columns {
+				s.Columns[i].Number = 0
+			}
+			between = m.insert(s)
+		}
+		m.insert(latest)
+		route, _ := m.apply("e")
+		if got := fateOf(route, between); !strings.Contains(got, c.want) {
+			t.Errorf("%s: got %s, want %s", c.history, got, c.want)
+		}
+	}
+}
+
 func TestFilterDoesNotGuessUnknownValues(t *testing.T) {
 	s := definition("1 orders id total")
 	const refused, becomes = "permanent: ", "data.after.total > 5 && data.before.total <= 5"
