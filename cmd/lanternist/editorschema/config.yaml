@@ -1169,7 +1169,7 @@ properties:
         $ref: '#/definitions/string'
         description: 'Name of the publication, which tells Postgres the tables to send. Default: lanternist.'
       reviewed_columns:
-        description: 'Needs no restart. List in the same form: columns that are stored although they look like secrets, and get no warning. Default: none.'
+        description: 'Needs no restart. List in the same form: columns that are stored and sent although they look like secrets, and get no warning. Default: none.'
         items:
           $ref: '#/definitions/string'
         type:

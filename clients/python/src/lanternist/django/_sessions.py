@@ -42,10 +42,11 @@ def application() -> Session:
 
 
 def _claims_required() -> Exception:
-    return ImproperlyConfigured(
+    error: Exception = ImproperlyConfigured(
         "the view has access rules, so request.lanternist needs CLAIMS in LANTERNIST; "
         "to read without the rules, use lanternist.django.application()"
     )
+    return error
 
 
 def of_user(request: HttpRequest, writes: Writes) -> Session:
