@@ -80,6 +80,8 @@ func TestFaultLateOldWrite(t *testing.T) {
 	if docs := elsewhere.searchDocuments("ledger"); docs["1"] != nil || docs["2"] == nil {
 		t.Errorf("the deleted document is %s, the other %s", docs["1"], docs["2"])
 	}
+	database.Exec("UPDATE ledger SET serial = 2 WHERE id = 2") // the second daemon may still retry after the shard's restart
+	second.reach()
 	if n := elsewhere.compare(func(string) string { return ledgerTruth }); n == 0 {
 		t.Error("nothing was compared")
 	}
