@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"fmt"
 	"net/http"
 	"path/filepath"
 	"slices"
@@ -106,8 +107,7 @@ func (in *installation) forget() {
 	in.t.Helper()
 	index := in.searchPrefix + "ledger-g1"
 	document := in.search + "/" + index + "/_doc/probe?version_type=external&version="
-	body := map[string]any{"id": -1}
-	in.elasticsearch(http.MethodPut, document+"5", body, nil)
+	in.elasticsearch(http.MethodPut, document+"5", map[string]any{"id": -1}, nil)
 	in.elasticsearch(http.MethodDelete, document+"6", nil, nil)
 	var shards []struct {
 		Node string `json:"node"`
@@ -116,9 +116,21 @@ func (in *installation) forget() {
 	if len(shards) == 0 {
 		in.t.Fatalf("%s has no shards", index)
 	}
-	in.elasticsearch(http.MethodPost, in.search+"/_cluster/reroute", map[string]any{"commands": []any{map[string]any{
-		"cancel": map[string]any{"index": index, "shard": 0, "node": shards[0].Node, "allow_primary": true},
-	}}}, nil)
-	in.elasticsearch(http.MethodPut, document+"4", body, nil)
+	// A shard replays the operations since its last safe commit, and then still knows the deletion.
+	devstack.Eventually(in.t, readyWithin, func() error {
+		in.elasticsearch(http.MethodPost, in.search+"/"+index+"/_flush?force=true", nil, nil)
+		in.elasticsearch(http.MethodPost, in.search+"/_cluster/reroute", map[string]any{"commands": []any{map[string]any{
+			"cancel": map[string]any{"index": index, "shard": 0, "node": shards[0].Node, "allow_primary": true},
+		}}}, nil)
+		res, err := client.Post(document+"4", "application/json", strings.NewReader(`{"id": -1}`))
+		if err != nil {
+			return err
+		}
+		defer res.Body.Close()
+		if res.StatusCode != http.StatusCreated {
+			return fmt.Errorf("an older write got %s", res.Status)
+		}
+		return nil
+	})
 	in.elasticsearch(http.MethodDelete, document+"7", nil, nil)
 }
