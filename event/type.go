@@ -70,3 +70,6 @@ func (op Op) String() string {
 
 // Type returns the event's type; see the function Type.
 func (e *Event) Type() string { return Type(e.Op, e.Schema) }
+
+// IsEventStore reports whether a table is that of the event store.
+func IsEventStore(s *row.Schema) bool { return s.Name == "events" && s.Namespace == "lanternist" }

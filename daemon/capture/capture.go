@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/cdc/ingest"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/stores"
+	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/row"
@@ -70,7 +71,7 @@ func (s *Source) roleOf(table *row.Schema) ingest.Role {
 		return o.Table == name || (&envelopes.Outbox{Table: o.Table}).Names(s.stores.Registry.Lineage(table.OID))
 	}
 	switch {
-	case envelopes.IsEventStore(table):
+	case event.IsEventStore(table):
 		return ingest.EventStore
 	case name == "lanternist.outbox" || slices.ContainsFunc(cmp.Or(s.deployed.ConfigInForce(), s.cfg).Events.Outbox, isNamed):
 		return ingest.Outbox

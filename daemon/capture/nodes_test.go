@@ -179,7 +179,7 @@ func (n *node) leadWith(o SetUpOptions) {
 	set, err := folds.Open(ctx, n.folds, open.Control, open.Registry, n.log)
 	check(t, err)
 	check(t, s.OpenJournal(ctx, "test", tables, func() event.Offset { return 0 }))
-	check(t, set.Attach(open.Mirror, func() *row.Schema { return tables[max(0, slices.IndexFunc(tables, envelopes.IsEventStore))] }), s.Settle(ctx))
+	check(t, set.Attach(open.Mirror, func() *row.Schema { return tables[max(0, slices.IndexFunc(tables, event.IsEventStore))] }), s.Settle(ctx))
 	c, err := New(ctx, s, tables, set)
 	check(t, err)
 	if n.capture = c; n.cfg.Cluster != nil {

@@ -28,7 +28,7 @@ func (s *Set) Derive(dst []event.Event, batch *mirror.Batch, events, rest []even
 		s.later = nil
 	}
 	ev := &events[len(events)-1]
-	if len(s.all()) == 0 || ev.Schema == nil || !envelopes.IsEventStore(ev.Schema) {
+	if len(s.all()) == 0 || ev.Schema == nil || !event.IsEventStore(ev.Schema) {
 		return dst, nil
 	}
 	switch ev.Op {
@@ -104,7 +104,7 @@ func (s *Set) changed(dst []event.Event, batch *mirror.Batch, events, rest []eve
 func (s *Set) last(events []event.Event, from int) error {
 	for i := range events {
 		ev := &events[i]
-		if ev.Schema == nil || !envelopes.IsEventStore(ev.Schema) || ev.Op != event.Update && ev.Op != event.Delete {
+		if ev.Schema == nil || !event.IsEventStore(ev.Schema) || ev.Op != event.Update && ev.Op != event.Delete {
 			continue
 		}
 		streams, err := touched(ev)

@@ -42,9 +42,6 @@ type StoredEvent struct {
 	values []row.Value // by the columns of storedEvents
 }
 
-// IsEventStore reports whether a table is that of the event store.
-func IsEventStore(s *row.Schema) bool { return s.Name == "events" && s.Namespace == "lanternist" }
-
 // ReadStored reads a row of the event store, of whatever version of its table.
 func ReadStored(s *row.Schema, r row.Row) (*StoredEvent, error) {
 	var room [16]row.Value

@@ -12,7 +12,6 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/asof"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"
@@ -207,10 +206,8 @@ func typeOf(events []event.Event, i int) string {
 		i--
 	}
 	ev := &events[i]
-	if ev.Op == event.Insert && envelopes.IsEventStore(ev.Schema) {
-		if e, err := envelopes.ReadStored(ev.Schema, ev.After); err == nil {
-			return e.Type
-		}
+	if ev.Op == event.Insert && event.IsEventStore(ev.Schema) {
+		return string(ev.After.Column(ev.Schema.Column("type")).Text)
 	}
 	return ev.Type()
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/sensitive"
+	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/eventstore/process/processfile"
 	"github.com/lanternist/lanternist/internal/row"
@@ -73,7 +74,7 @@ func DeclaredFolds(cfg *config.Config, types *contracts.Registry, tables []*row.
 
 // StoreTable returns the table that lanternist.append writes to, or nil.
 func StoreTable(tables []*row.Schema) *row.Schema {
-	if i := slices.IndexFunc(tables, envelopes.IsEventStore); i >= 0 {
+	if i := slices.IndexFunc(tables, event.IsEventStore); i >= 0 {
 		return tables[i]
 	}
 	return nil

@@ -293,7 +293,7 @@ func (f *processFeed) withoutEarlierStarts(events []event.Envelope) []event.Enve
 // skips reports whether an event is a row of the event store that the process does not read. Most rows are, and
 // translating them costs more than deciding.
 func (f *processFeed) skips(ev *event.Event) bool {
-	if f.storeHasRules || ev.Op != event.Insert || ev.Schema == nil || !envelopes.IsEventStore(ev.Schema) {
+	if f.storeHasRules || ev.Op != event.Insert || ev.Schema == nil || !event.IsEventStore(ev.Schema) {
 		return false
 	}
 	typ, name := ev.Schema.Column("type"), ev.Schema.Column("stream")
