@@ -104,7 +104,7 @@ values: ## compare every type in every use and locale with Postgres; SEED choose
 
 relays: ## run the suite on every target of relays, and write down the results in docs/events/targets.md
 	rm -rf build/relays
-	LANTERNIST_RELAYS_DIR=$(abspath build/relays) $(GO) test -count=1 -run '^Test(Suite|Kafka|RabbitMQ|SQS|Others)' ./projectors/relay/...
+	LANTERNIST_RELAYS_DIR=$(abspath build/relays) $(GO) test -count=1 -run '^Test(Suite|Kafka|RabbitMQ|SQS|Others)' ./delivery/relay/...
 	$(GO) run ./test/tools/doctables relays build/relays docs/events/targets.md
 
 bench: ## the benchmark: ratios to limits measured in the same run

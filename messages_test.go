@@ -21,11 +21,11 @@ var messageReaders = map[string]string{
 		internal/pgconnect/config.go internal/pgconnect/login.go internal/pgconnect/pooler.go`,
 	"Elasticsearch and OpenSearch": `projectors/search/clauselimit.go projectors/search/errors.go projectors/search/negotiate.go
 		projectors/search/outsize.go projectors/search/restrictedsearch.go projectors/search/sign.go`,
-	"Redis and Go's TLS": `projectors/relay/redis/errors.go projectors/cache/client.go projectors/cache/fence.go`,
-	"brokers": `internal/natsconn/size.go projectors/relay/nats/target.go projectors/relay/rabbitmq/errors.go
-		projectors/relay/servicebus/errors.go`,
+	"Redis and Go's TLS": `delivery/relay/redis/errors.go projectors/cache/client.go projectors/cache/fence.go`,
+	"brokers": `internal/natsconn/size.go delivery/relay/nats/target.go delivery/relay/rabbitmq/errors.go
+		delivery/relay/servicebus/errors.go`,
 	"Pebble": `store/control/damage.go store/mirror/config.go store/mirror/damage.go`,
-	"CEL": `projectors/envelopes/rule_expression.go internal/expr/call.go internal/expr/check.go internal/expr/logic.go
+	"CEL": `delivery/envelopes/rule_expression.go internal/expr/call.go internal/expr/check.go internal/expr/logic.go
 		internal/expr/program.go eventstore/process/processfile/compile.go eventstore/process/processfile/parse.go
 		schemas/contracts/mapping_compile.go views/cel_program.go views/parse_rules.go`,
 	"the libraries for YAML and JSON Schema": `internal/yamlfile/read.go schemas/contracts/version.go`,

@@ -13,13 +13,13 @@ import (
 	"github.com/lanternist/lanternist/daemon/follow"
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/daemon/resources"
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/store/deadletter"
 )
 

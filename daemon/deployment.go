@@ -17,12 +17,12 @@ import (
 	"github.com/lanternist/lanternist/daemon/shared"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/daemon/used"
+	"github.com/lanternist/lanternist/delivery/audit"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/faultpoint"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors/audit"
 	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/views"
 )

@@ -7,7 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/projectors/stream"
+	"github.com/lanternist/lanternist/delivery/stream"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/journal"

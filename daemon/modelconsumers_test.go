@@ -21,9 +21,9 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/kind/events"
+	"github.com/lanternist/lanternist/delivery/envelopes"
+	"github.com/lanternist/lanternist/delivery/queue"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors/envelopes"
-	"github.com/lanternist/lanternist/projectors/queue"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/views/plan"
 )

@@ -10,10 +10,10 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/daemon/kind/processes"
 	"github.com/lanternist/lanternist/daemon/schedule"
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views/plan"
 )

@@ -16,8 +16,8 @@ import (
 	"testing/fstest"
 
 	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/eventstore/process/processfile"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/test/pagetest"
 	"github.com/lanternist/lanternist/views"

@@ -6,13 +6,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lanternist/lanternist/delivery/audit"
+	"github.com/lanternist/lanternist/delivery/envelopes"
+	"github.com/lanternist/lanternist/delivery/stream"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/httpapi/route"
-	"github.com/lanternist/lanternist/projectors/audit"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/sink"
-	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/journal"
 )
 

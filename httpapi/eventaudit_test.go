@@ -11,12 +11,12 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/delivery/audit"
+	"github.com/lanternist/lanternist/delivery/stream"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors/audit"
 	"github.com/lanternist/lanternist/projectors/search"
-	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/journal/segments"
 	"github.com/lanternist/lanternist/test/devstack"

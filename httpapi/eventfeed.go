@@ -5,12 +5,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/delivery/consumers"
+	"github.com/lanternist/lanternist/delivery/envelopes"
+	"github.com/lanternist/lanternist/delivery/stream"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi/access"
 	"github.com/lanternist/lanternist/httpapi/route"
-	"github.com/lanternist/lanternist/projectors/consumers"
-	"github.com/lanternist/lanternist/projectors/envelopes"
-	"github.com/lanternist/lanternist/projectors/stream"
 )
 
 // The prefix of the CloudEvents media types, and the media type of a body with several events.

@@ -15,13 +15,13 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/eventstore/process"
 	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/httpapi/route"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 )
 
 // eventStoreRoutes appends to streams and reads them.

@@ -8,11 +8,11 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/migrations"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/views/query"

@@ -16,10 +16,10 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"

@@ -9,9 +9,9 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/delivery/consumers"
 	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/diag"
-	"github.com/lanternist/lanternist/projectors/consumers"
 )
 
 // ExistingRows send existing rows to the relays and queues of a deployment, ordered by the name of the consumer.

@@ -19,12 +19,12 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/deadletter"

@@ -13,8 +13,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/delivery/consumers"
 	"github.com/lanternist/lanternist/httpapi/route"
-	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/views/query"

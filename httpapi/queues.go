@@ -10,11 +10,11 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/delivery/queue"
 	"github.com/lanternist/lanternist/httpapi/access"
 	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/diag"
-	"github.com/lanternist/lanternist/projectors/queue"
 )
 
 // Queues are the queues of a deployment, ordered by name.

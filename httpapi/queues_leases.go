@@ -7,8 +7,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/delivery/queue"
 	"github.com/lanternist/lanternist/httpapi/route"
-	"github.com/lanternist/lanternist/projectors/queue"
 )
 
 // LeaseList names leased messages.

@@ -12,6 +12,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/lanternist/lanternist/delivery/consumers"
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/httpapi/access/rules"
@@ -22,8 +24,6 @@ import (
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/asof"
-	"github.com/lanternist/lanternist/projectors/consumers"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/history"
 	"github.com/lanternist/lanternist/projectors/verify"
 	"github.com/lanternist/lanternist/store/deadletter"

@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/delivery/stream"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/httpapi/wire"
-	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/test/devstack"
 )

@@ -3,8 +3,8 @@ package httpapi
 import (
 	"testing"
 
+	"github.com/lanternist/lanternist/delivery/consumers"
 	"github.com/lanternist/lanternist/httpapi/wire"
-	"github.com/lanternist/lanternist/projectors/consumers"
 )
 
 func TestJobOfExistingRowsEndsWithItsLastCountAndGoesWithItsConsumer(t *testing.T) {

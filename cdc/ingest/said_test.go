@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/migrations"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/test/devstack"
 )

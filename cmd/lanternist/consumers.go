@@ -11,8 +11,8 @@ import (
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind/events"
+	"github.com/lanternist/lanternist/delivery/consumers"
 	"github.com/lanternist/lanternist/internal/output"
-	"github.com/lanternist/lanternist/projectors/consumers"
 )
 
 type schemasUsageCmd struct {

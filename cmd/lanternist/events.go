@@ -16,11 +16,11 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/daemon/stores"
+	"github.com/lanternist/lanternist/delivery/envelopes"
+	"github.com/lanternist/lanternist/delivery/stream"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/internal/yamlfile"
-	"github.com/lanternist/lanternist/projectors/envelopes"
-	"github.com/lanternist/lanternist/projectors/stream"
 )
 
 type eventsCmd struct {

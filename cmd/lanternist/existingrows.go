@@ -7,9 +7,9 @@ import (
 	"net/url"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/delivery/consumers"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/output"
-	"github.com/lanternist/lanternist/projectors/consumers"
 )
 
 type existingRowsCmd struct {

@@ -13,10 +13,10 @@ import (
 	"github.com/lanternist/lanternist/cdc/identity"
 	"github.com/lanternist/lanternist/cdc/ingest"
 	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/delivery/consumers"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors/consumers"
 )
 
 // beginRecovery stores the recovery from a gap that the journal ends with. tables are the captured ones. p may be nil.

@@ -10,11 +10,11 @@ import (
 
 	"github.com/lanternist/lanternist/cdc/ingest"
 	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/delivery/stream"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/journal"
 )
 

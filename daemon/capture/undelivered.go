@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/delivery/queue"
+	"github.com/lanternist/lanternist/delivery/stream"
 	"github.com/lanternist/lanternist/internal/output"
-	"github.com/lanternist/lanternist/projectors/queue"
 	"github.com/lanternist/lanternist/projectors/sink"
-	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/control"
 )
 

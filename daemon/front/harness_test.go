@@ -19,6 +19,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/httpapi/reads"
@@ -26,7 +27,6 @@ import (
 	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/store/control"

@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/delivery/stream"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/plan"
 )

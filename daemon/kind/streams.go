@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/delivery/stream"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/internal/secret"
 	"github.com/lanternist/lanternist/projectors/sink"
-	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/journal"
 )

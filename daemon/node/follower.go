@@ -18,11 +18,11 @@ import (
 	"github.com/lanternist/lanternist/daemon/resources"
 	"github.com/lanternist/lanternist/daemon/sinks"
 	"github.com/lanternist/lanternist/daemon/stores"
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/disk"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/store/cluster"
 	"github.com/lanternist/lanternist/store/control"
 )

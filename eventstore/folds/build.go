@@ -9,9 +9,9 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/store/mirror"
 )
 

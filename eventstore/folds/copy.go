@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/mirror"
 )

@@ -15,9 +15,9 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/cdc/ingest"
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/migrations"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/journal"

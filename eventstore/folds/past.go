@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views/trust"
 )

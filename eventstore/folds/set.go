@@ -13,8 +13,8 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/mirror"

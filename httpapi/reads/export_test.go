@@ -6,11 +6,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors/asof"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 )
 
 // The tests of this package send their requests to a whole httpapi.Server, with its gate. They cannot import httpapi,

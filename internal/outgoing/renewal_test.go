@@ -9,12 +9,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/delivery/relay"
+	"github.com/lanternist/lanternist/delivery/relay/kafka"
+	"github.com/lanternist/lanternist/delivery/relay/nats"
+	"github.com/lanternist/lanternist/delivery/relay/rabbitmq"
+	"github.com/lanternist/lanternist/delivery/relay/redis"
 	"github.com/lanternist/lanternist/projectors/cache"
-	"github.com/lanternist/lanternist/projectors/relay"
-	"github.com/lanternist/lanternist/projectors/relay/kafka"
-	"github.com/lanternist/lanternist/projectors/relay/nats"
-	"github.com/lanternist/lanternist/projectors/relay/rabbitmq"
-	"github.com/lanternist/lanternist/projectors/relay/redis"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/test/devstack/tlsproxy"
 )

@@ -20,7 +20,7 @@ import (
 
 // Ledger is a table with a checksum of each document of a view. It belongs to no generation, so its changes are those
 // that readers of the view see. Triggers on the live generation write it, whichever process writes the documents.
-// projectors/consumers/DESIGN.md has its columns and their use.
+// delivery/consumers/DESIGN.md has its columns and their use.
 type Ledger struct {
 	store *Store
 	table string // as SQL; its trigger function has the same name

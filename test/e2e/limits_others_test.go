@@ -30,12 +30,12 @@ func otherLimits() []limitRow {
 		testedBy("Parents with a summary", "262,144", "store/mirror.TestSummarizedGroupsAreBounded"),
 		testedBy("Parents that wait for a summary", "1,024", "store/mirror.TestSummaryRequestsAreBounded"),
 
-		testedBy("Dead letters of a relay", "10,000", "projectors/relay.TestFailedLetterIsRetried"), // with a lower limit
-		testedBy("Automatic retries", "24 hours", "projectors/stream.TestRetriesEndAfterADay"),
-		testedBy("Retry-After from a webhook", "24 hours", "projectors/relay/webhook.TestRetryAfterEndsAfterADay"),
-		testedBy("Events of a webhook that are open", "1,000 events or 4 MiB", "projectors/relay/webhook.TestFailingEventWithLongBacklog"), // likewise
-		testedBy("Requests for existing rows", "One at a time for each consumer", "projectors/consumers.TestASecondRequestIsRefusedUntilTheFirstIsCanceled"),
-		testedBy("Existing rows in memory", "1,000 rows or about 4 MiB", "projectors/consumers.TestAChunkIsBoundedByItsSize"),
+		testedBy("Dead letters of a relay", "10,000", "delivery/relay.TestFailedLetterIsRetried"), // with a lower limit
+		testedBy("Automatic retries", "24 hours", "delivery/stream.TestRetriesEndAfterADay"),
+		testedBy("Retry-After from a webhook", "24 hours", "delivery/relay/webhook.TestRetryAfterEndsAfterADay"),
+		testedBy("Events of a webhook that are open", "1,000 events or 4 MiB", "delivery/relay/webhook.TestFailingEventWithLongBacklog"), // likewise
+		testedBy("Requests for existing rows", "One at a time for each consumer", "delivery/consumers.TestASecondRequestIsRefusedUntilTheFirstIsCanceled"),
+		testedBy("Existing rows in memory", "1,000 rows or about 4 MiB", "delivery/consumers.TestAChunkIsBoundedByItsSize"),
 
 		testedBy("Events that cause one another", "200", executor+"TestLoopBecomesStuck"),
 		testedBy("Timers in a row", "100", "eventstore/process.TestStatesWithPastTimes"),

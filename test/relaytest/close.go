@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/delivery/relay"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faultproxy"
 )

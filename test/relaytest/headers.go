@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/delivery/relay"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/delivery/relay"
 )
 
 // ReportsVariable names the folder into which each run of the suite writes its report. The table in docs/events/targets.md is made

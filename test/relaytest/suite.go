@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/delivery/relay"
 	"github.com/lanternist/lanternist/internal/backoff"
-	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/devstack"
 )

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/httpapi/access"
@@ -20,7 +21,6 @@ import (
 	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/sink"

@@ -18,8 +18,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/internal/yamlfile"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 )
 
 var update = flag.Bool("update", false, "write config.yaml, and the marks in the reference")

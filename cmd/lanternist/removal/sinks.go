@@ -11,8 +11,8 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/daemon/sinks"
+	"github.com/lanternist/lanternist/delivery/audit"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors/audit"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/search"
 )

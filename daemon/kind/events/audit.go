@@ -6,13 +6,13 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/stores"
+	"github.com/lanternist/lanternist/delivery/audit"
+	"github.com/lanternist/lanternist/delivery/stream"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/diag"
-	"github.com/lanternist/lanternist/projectors/audit"
-	"github.com/lanternist/lanternist/projectors/stream"
 )
 
 // auditor is the name of the projector that writes the audit index.

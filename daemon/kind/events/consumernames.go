@@ -10,14 +10,14 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/delivery/consumers"
+	"github.com/lanternist/lanternist/delivery/envelopes"
+	"github.com/lanternist/lanternist/delivery/relay"
+	"github.com/lanternist/lanternist/delivery/stream"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors/consumers"
-	"github.com/lanternist/lanternist/projectors/envelopes"
-	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/projectors/sink"
-	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/control"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/delivery/relay"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors/relay"
 )
 
 // consumerRules returns the rules of a relay or a queue.

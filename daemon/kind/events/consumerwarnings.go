@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/delivery/relay"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/secret"
-	"github.com/lanternist/lanternist/projectors/relay"
 )
 
 // headerWarnings returns the headers of a webhook that probably have a secret.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/sensitive"
+	"github.com/lanternist/lanternist/delivery/consumers"
 	"github.com/lanternist/lanternist/httpapi/typegen"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/schemas/listing"

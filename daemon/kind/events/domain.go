@@ -9,9 +9,9 @@ import (
 	"github.com/lanternist/lanternist/daemon/follow"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/stores"
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/schemas/contracts"
 )

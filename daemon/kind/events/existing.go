@@ -9,11 +9,11 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/follow"
+	"github.com/lanternist/lanternist/delivery/consumers"
+	"github.com/lanternist/lanternist/delivery/envelopes"
+	"github.com/lanternist/lanternist/delivery/relay"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors/consumers"
-	"github.com/lanternist/lanternist/projectors/envelopes"
-	"github.com/lanternist/lanternist/projectors/relay"
 )
 
 // Values of a consumer's from.

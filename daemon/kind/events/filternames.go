@@ -7,11 +7,11 @@ import (
 	"io"
 
 	"github.com/lanternist/lanternist/daemon/stores"
+	"github.com/lanternist/lanternist/delivery/envelopes"
+	"github.com/lanternist/lanternist/delivery/stream"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors/envelopes"
-	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/schemas/listing"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/daemon/kind"
-	"github.com/lanternist/lanternist/projectors/queue"
+	"github.com/lanternist/lanternist/delivery/queue"
 )
 
 // detach copies the events of a removed queue's messages. A removed consumer must not hold the journal: that would stop

@@ -12,10 +12,10 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/delivery/consumers"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
-	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/projectors/sink"
 )

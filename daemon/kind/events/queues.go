@@ -9,10 +9,10 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/delivery/queue"
+	"github.com/lanternist/lanternist/delivery/stream"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/queue"
-	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/views/plan"
 )

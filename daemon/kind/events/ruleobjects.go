@@ -13,8 +13,8 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/follow"
 	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/views/plan"
 )
 

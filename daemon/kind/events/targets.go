@@ -9,15 +9,15 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors/relay"
-	"github.com/lanternist/lanternist/projectors/relay/aws"
-	"github.com/lanternist/lanternist/projectors/relay/kafka"
-	"github.com/lanternist/lanternist/projectors/relay/nats"
-	"github.com/lanternist/lanternist/projectors/relay/pubsub"
-	"github.com/lanternist/lanternist/projectors/relay/rabbitmq"
-	"github.com/lanternist/lanternist/projectors/relay/redis"
-	"github.com/lanternist/lanternist/projectors/relay/servicebus"
-	"github.com/lanternist/lanternist/projectors/relay/webhook"
+	"github.com/lanternist/lanternist/delivery/relay"
+	"github.com/lanternist/lanternist/delivery/relay/aws"
+	"github.com/lanternist/lanternist/delivery/relay/kafka"
+	"github.com/lanternist/lanternist/delivery/relay/nats"
+	"github.com/lanternist/lanternist/delivery/relay/pubsub"
+	"github.com/lanternist/lanternist/delivery/relay/rabbitmq"
+	"github.com/lanternist/lanternist/delivery/relay/redis"
+	"github.com/lanternist/lanternist/delivery/relay/servicebus"
+	"github.com/lanternist/lanternist/delivery/relay/webhook"
 )
 
 // openers has the kinds of targets, by the names of their settings.

@@ -7,7 +7,7 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/delivery/relay"
 	"github.com/lanternist/lanternist/test/awstest"
 	"github.com/lanternist/lanternist/test/devstack/tlsproxy"
 	"github.com/lanternist/lanternist/test/relaytest"

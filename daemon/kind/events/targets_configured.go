@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/delivery/relay"
 )
 
 // openConfiguredTarget is OpenTarget for the settings of a relay. The target reads secrets in files again after a refused login.

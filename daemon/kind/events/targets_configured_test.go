@@ -24,8 +24,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/delivery/relay"
 	"github.com/lanternist/lanternist/internal/servers"
-	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/test/awstest"
 	"github.com/lanternist/lanternist/test/devstack"

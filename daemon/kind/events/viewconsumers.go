@@ -13,9 +13,9 @@ import (
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/sensitive"
 	"github.com/lanternist/lanternist/daemon/sinks"
+	"github.com/lanternist/lanternist/delivery/consumers"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/views"
 )

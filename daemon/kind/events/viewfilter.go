@@ -13,12 +13,12 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/sinks"
+	"github.com/lanternist/lanternist/delivery/consumers"
+	"github.com/lanternist/lanternist/delivery/relay"
+	"github.com/lanternist/lanternist/delivery/stream"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/consumers"
-	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/projectors/sink"
-	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/daemon/config"
+	"github.com/lanternist/lanternist/delivery/relay"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors/relay"
 	"github.com/lanternist/lanternist/views"
 )
 

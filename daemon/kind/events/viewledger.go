@@ -9,11 +9,11 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/sinks"
+	"github.com/lanternist/lanternist/delivery/consumers"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/broadcast"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/views"

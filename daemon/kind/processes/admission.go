@@ -11,12 +11,12 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/kind/events"
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/eventstore/process"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/views/plan"
 )

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/eventstore/process"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 )
 
 func TestFoldsOfCategory(t *testing.T) {

@@ -14,15 +14,15 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/kind/events"
+	"github.com/lanternist/lanternist/delivery/consumers"
+	"github.com/lanternist/lanternist/delivery/envelopes"
+	"github.com/lanternist/lanternist/delivery/stream"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/eventstore/process"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
 	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
 	"github.com/lanternist/lanternist/internal/secret"
-	"github.com/lanternist/lanternist/projectors/consumers"
-	"github.com/lanternist/lanternist/projectors/envelopes"
-	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/control"
 )
 

@@ -3,8 +3,8 @@ package processes
 import (
 	"slices"
 
+	"github.com/lanternist/lanternist/delivery/consumers"
 	"github.com/lanternist/lanternist/eventstore/process"
-	"github.com/lanternist/lanternist/projectors/consumers"
 )
 
 // namesOf returns the names of tables and columns that a process has.

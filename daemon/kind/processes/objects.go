@@ -12,10 +12,10 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/kind/events"
+	"github.com/lanternist/lanternist/delivery/consumers"
 	"github.com/lanternist/lanternist/eventstore/process"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
 	"github.com/lanternist/lanternist/eventstore/process/processfile"
-	"github.com/lanternist/lanternist/projectors/consumers"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/views/plan"
 )

@@ -11,9 +11,9 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/delivery/stream"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/eventstore/process/executor"
-	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/views/trust"
 )

@@ -1,8 +1,8 @@
 package processfile
 
 import (
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/eventstore/process"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 )
 
 // Fold returns the fold that makes the table folds.NAME, with one row for each instance. It depends only on the name

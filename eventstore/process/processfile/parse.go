@@ -12,11 +12,11 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/eventstore/process"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/yamlfile"
-	"github.com/lanternist/lanternist/projectors/envelopes"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/daemon/kind/events"
-	"github.com/lanternist/lanternist/projectors/relay"
+	"github.com/lanternist/lanternist/delivery/relay"
 	"github.com/lanternist/lanternist/test/relaytest"
 )
 
