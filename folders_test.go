@@ -15,7 +15,7 @@ import (
 
 // Limits that keep the program readable from its list of folders.
 const (
-	foldersMax      = 17
+	foldersMax      = 18
 	packagesMax     = 130
 	packageLinesMax = 18_000
 )

@@ -16,5 +16,5 @@
 //	folds    tables that are computed from streams
 //	process  what a process decides; below it, processfile reads its YAML, executor runs it, and inspect reads it
 //
-// The folder may import projectors and the folders below it in ARCHITECTURE.md.
+// The folder may import delivery and the folders below it in ARCHITECTURE.md.
 package eventstore

@@ -42,9 +42,6 @@
 //	vectors                  calls embedders, and keeps their results
 //	verify                   compares sinks with their definitions
 //	asof, history            views as of a moment; earlier states of one document
-//	stream                   hands the journal's events to a handler
-//	envelopes, consumers     the form of events for consumers; which of them each consumer gets
-//	relay, queue, audit      deliver them to brokers and webhooks, to workers, and to an index
 //	tracing                  continues traces from a commit to its documents
 //
 // The folder may import views and the folders below it in ARCHITECTURE.md.
