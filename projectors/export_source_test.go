@@ -26,6 +26,12 @@ func (s *source) Runner(v *views.View, store sink.Store, adjust ...func(*Config)
 	return s.runner(v, store, adjust...)
 }
 
+// Reach waits until the runner's watermark has reached a token.
+func (s *source) Reach(r *Runner, token pglogrepl.LSN) {
+	s.t.Helper()
+	s.reach(r, token)
+}
+
 // PutOrder commits an order.
 func (s *source) PutOrder(id, customer, status string) pglogrepl.LSN {
 	return s.commit(update(orders, id, customer, status))

@@ -186,8 +186,7 @@ func (k *killed) runner(v *views.View, store sink.Store, wrap func(sink.Store) s
 // kill kills a process while it redefines the view, and checks that another one can continue. It reports whether the
 // redefinition was finished before.
 func (k *killed) kill(t *testing.T, now int, d *death) (over bool) {
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
+	ctx := t.Context()
 	old, next := k.views[now], k.views[1-now]
 	dies := &atomic.Pointer[death]{}
 	dies.Store(&death{})
@@ -196,9 +195,7 @@ func (k *killed) kill(t *testing.T, now int, d *death) (over bool) {
 	r := k.runner(old, store, wrap)
 	stop := k.source.Run(r)
 	promised := fmt.Sprintf("s-%d-%t-%d", d.at, d.after, now)
-	token := k.source.PutOrder("3", "1", promised)
-	_, err := r.Wait(ctx, token)
-	k.must(err)
+	k.source.Reach(r, k.source.PutOrder("3", "1", promised))
 	devstack.Eventually(t, time.Minute, func() error {
 		if !projectors.Following(r) {
 			return fmt.Errorf("not following: %+v", r.Status())
@@ -207,7 +204,7 @@ func (k *killed) kill(t *testing.T, now int, d *death) (over bool) {
 	})
 	dies.Store(d)
 	k.source.PutOrder("4", "1", promised)
-	err = projectors.RedefineUntilStopped(t, r, projectors.Definition{View: next, Store: wrap(redefined(store, next))})
+	err := projectors.RedefineUntilStopped(t, r, projectors.Definition{View: next, Store: wrap(redefined(store, next))})
 	over = err == nil && d.calls.Load() < d.at
 	_ = stop()
 
@@ -220,16 +217,14 @@ func (k *killed) kill(t *testing.T, now int, d *death) (over bool) {
 	again := k.runner(next, k.home(next), func(s sink.Store) sink.Store { return s })
 	stop = k.source.Run(again)
 	projectors.RedefineIfOutdated(t, again)
-	_, err = again.Wait(ctx, k.source.PutOrder("2", "1", promised))
-	k.must(err)
+	k.source.Reach(again, k.source.PutOrder("2", "1", promised))
 	devstack.Eventually(t, time.Minute, func() error {
 		if s := again.Status(); s.Pending != "" || again.Definition().View.Hash() != next.Hash() {
 			return fmt.Errorf("pending: %q; %+v", s.Pending, s)
 		}
 		return nil
 	})
-	_, err = again.Wait(ctx, k.source.PutOrder("1", "1", promised))
-	k.must(err)
+	k.source.Reach(again, k.source.PutOrder("1", "1", promised))
 	live := k.live(ctx, t, next, 4)                    // the sink may have created a generation for the killed process later
 	devstack.Eventually(t, time.Minute, func() error { // the retirement comes after the promotion
 		infos, err := k.home(next).Generations(ctx)
