@@ -42,6 +42,9 @@ func (p *planner) decorate(n node) (node, error) {
 	if strict != nil {
 		c.own = strict
 	}
+	if p.cfg.Strictness != Lenient {
+		restrictConversion(c)
+	}
 	c.byName, c.byOverload = originals()[name], originals()[c.overload]
 	c.estimate, c.searches = estimates[name], slices.Contains(searches, name)
 	if c.comparer = p.comparers[n.ID()]; c.comparer != nil {

@@ -52,13 +52,19 @@ func strictEquals(c *call, f *frame, args []ref.Val) ref.Val {
 	switch other := constant(c.args[1-claim]); {
 	case other == types.NullValue && (args[claim] != other || c.cfg.Strictness == StrictTypes):
 		result = types.Bool(args[claim] == other)
-	case result == types.NullValue, other == nil && isCollection(args[claim]):
+	case result == types.NullValue, other == nil && isCollection(args[claim]), isOtherType(c, args[0], result):
 		return c.null(f, c.nullOperand(f, claim))
 	}
 	return types.Bool((result == types.True) == (c.name == operators.Equals))
 }
 
 func isCollection(v ref.Val) bool { return v.Type() == types.ListType || v.Type() == types.MapType }
+
+// isOtherType reports whether a test of type(…) in a rule is false. It then has no result, like any other test of a
+// claim with another type.
+func isOtherType(c *call, tested, result ref.Val) bool {
+	return c.cfg.Strictness == StrictPresence && tested.Type() == types.TypeType && result == types.False
+}
 
 // strictEqual returns null for a null, for different types, and for objects that differ: one may only lack a member.
 func strictEqual(a, b ref.Val) ref.Val {
@@ -107,7 +113,7 @@ func strictIn(c *call, f *frame, args []ref.Val) ref.Val {
 	default:
 		return nil
 	}
-	if result == types.NullValue || isCollection(args[0]) {
+	if result == types.NullValue || isCollection(args[0]) || isOtherType(c, args[0], result) {
 		return c.null(f, c.nullOperand(f, max(0, slices.IndexFunc(c.args, func(n node) bool { return constant(n) == nil }))))
 	}
 	return result
@@ -127,6 +133,38 @@ func strictType(c *call, f *frame, args []ref.Val) ref.Val {
 		return c.null(f, c.nullOperand(f, 0))
 	}
 	return nil
+}
+
+// textTests are the functions that compare a text with another one, or with a list of texts.
+var textTests = []string{operators.Equals, operators.NotEquals, operators.In, overloads.Contains, overloads.StartsWith, overloads.EndsWith, overloads.Matches}
+
+// restrictConversion limits the types that string(x) accepts if a test compares it with constant texts. So
+// string(x) != '1' accepts a number, and string(x) != 'guest' has no result for one.
+func restrictConversion(test *call) {
+	for i := 0; i < 2 && slices.Contains(textTests, test.name); i++ {
+		conversion, isCall := test.args[i].(*call)
+		texts := []ref.Val{constant(test.args[1-i])}
+		if !isCall || conversion.name != overloads.TypeConvertString || texts[0] == nil {
+			continue
+		}
+		if list, ok := texts[0].(traits.Lister); ok {
+			texts = elements(list)
+		}
+		conversion.own = func(c *call, f *frame, args []ref.Val) ref.Val {
+			if slices.ContainsFunc(texts, func(text ref.Val) bool { return spellsTypeOf(text, args[0]) }) {
+				return toString(c, f, args)
+			}
+			return c.null(f, c.nullOperand(f, 0))
+		}
+	}
+}
+
+// spellsTypeOf reports whether a text could be the result of string() for a value with the type of v.
+func spellsTypeOf(text, v ref.Val) bool {
+	if v.Type() == types.BoolType {
+		return text == types.String("true") || text == types.String("false")
+	}
+	return !isNumber(v) || !types.IsError(text.ConvertToType(types.DoubleType))
 }
 
 // present is has(…) without a result for a missing value.

@@ -21,6 +21,8 @@ var claimTests = []string{
 	"has(user.role)", "has(user.app.plan)", "'role' in user", "'plan' in user.app", "user.role == null", "user.role != null",
 	"user.app.plan != 'a'", "user.app == {'plan': 'a'}", "coalesce(user.role, 'a') == 'a'", "'a' in coalesce(user.roles, [])", "coalesce(user.guest, false)",
 	"user.?role.orValue('a') == 'a'", "user.?app.plan.hasValue()", "user[?'role'].hasValue()", "size([?user.?role]) == 0",
+	"string(user.role) != 'a'", "string(user.role) in ['a', 'b']", "string(user.role).startsWith('a')", "int(user.org) != 1", "double(user.org) < 2.0",
+	"type(user.role) == string", "type(user.roles) != list", "type(user.org) in [int, double]",
 }
 
 // claimRows are the rows of rules. One %s stands for a condition.
@@ -148,6 +150,7 @@ func TestResultsOfConditions(t *testing.T) {
 			"user.role in ['a']", "!(user.role in ['b'])", "user.level != 2.5", "user.level in [2.0]", "has(user.role)", "user.role != null",
 			"user.absent || user.level > 1", "user.roles == ['a', 'b']", "user.roles != []", "size(user.none) == 0", "size(user.role) > 0",
 			"user.teams.exists(t, t.active)", "coalesce(user.role, 'b') == 'a'", "user.?role.orValue('b') == 'a'", "type(user.roles) == list",
+			"string(user.level) != '1'", "string(user.level) in ['2', 'all']", "'l' + string(user.level) == 'l2'", "string(user.role) != '1'",
 		},
 		"when is false": {"user.role == 'b'", "'c' in user.roles", "user.role == null", "!has(user.role)", "user.absent && user.level > 2"},
 		"user.empty is missing or has another type": {
@@ -155,6 +158,7 @@ func TestResultsOfConditions(t *testing.T) {
 			"type(user.empty) != string",
 		},
 		"user.roles is missing or has another type":  {"user.roles != 'a'", "'a' != user.roles", "!(user.roles in ['a'])"},
+		"user.level is missing or has another type":  {"string(user.level) != 'guest'", "!(string(user.level) in ['guest'])"},
 		"user.mixed is missing or has another type":  {"!('b' in user.mixed)", "user.mixed != ['a', 'b']"},
 		"user.absent is missing or has another type": {"!has(user.absent)"},
 		"user.absent is absent":                      {"user.absent != 'a'", "coalesce(user.absent, true)"},
