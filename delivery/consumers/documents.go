@@ -36,8 +36,9 @@ const (
 // ErrLaterNotice means that a document differs from its last notice, so that a later one is on its way.
 var ErrLaterNotice = errors.New("the journal does not have the present state of a document yet")
 
-// ErrUnfitFilter is wrapped by the error of ViewState.Documents if the consumer's filter cannot be applied to them.
-var ErrUnfitFilter = errors.New("the consumer waits for the definition that its filter was applied with")
+// ErrUnfitView is wrapped by the error of ViewState.Documents if the consumer's filter would misread them, or if they have
+// a secret.
+var ErrUnfitView = errors.New("the consumer waits for a definition of its view that fits it")
 
 // ViewState is what a DocumentFeed reads of a deployment, for one view. It must be safe for concurrent use.
 type ViewState interface {

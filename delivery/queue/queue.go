@@ -65,7 +65,7 @@ type Queue struct {
 	projector string
 	log       *slog.Logger
 	published atomic.Pointer[snapshot]
-	unfit     atomic.Bool // the last pull has ended with consumers.ErrUnfitFilter
+	unfit     atomic.Bool // the last pull has ended with consumers.ErrUnfitView
 
 	lock   chan struct{} // holds a token during an operation, and guards the fields below
 	cfg    Config        // Handle also reads it, which never runs during Reconfigure

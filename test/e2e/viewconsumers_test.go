@@ -109,6 +109,33 @@ func TestLifeOfViewConsumer(t *testing.T) {
 	in.awaitQuery("SELECT to_regnamespace('lanternist_views') IS NULL")
 }
 
+// A restart can end the review of a column that a consumer's view shows. No apply refuses that.
+func TestViewConsumerGetsNoSecret(t *testing.T) {
+	t.Parallel()
+	in, c := installQueue(t, `{view: job, queue: {}}`, "")
+	in.edit("source: {", "source: {reviewed_columns: [public.jobs.api_key], ")
+	in.put("job", "view: job\nfrom: jobs\nfields: [note, api_key]\npostgres:\n")
+	in.database.Exec("ALTER TABLE jobs ADD api_key text", "INSERT INTO jobs VALUES (1, 1, 'a', 'reviewed')")
+	d, q := in.start(), c.Queue("work")
+	wantDocuments(t, q, `job.stored 1 {"note":"a","api_key":"reviewed"}`)
+
+	d.stop()
+	in.edit("[public.jobs.api_key]", "[]")
+	in.start().ready()
+	in.database.Exec("UPDATE jobs SET note = 'b', api_key = 'secret'")
+	in.awaitQuery("SELECT EXISTS (SELECT FROM lanternist_views.job WHERE note = 'b')")
+	if messages, err := q.Pull(t.Context(), lanternist.PullOptions{Wait: time.Second}); len(messages) > 0 || err != nil {
+		t.Errorf("the consumer gets %v: %v", messages, err)
+	}
+	if _, status, _ := in.run("status"); !strings.Contains(status, "public.jobs.api_key looks like a secret") {
+		t.Errorf("the status does not name the secret:\n%s", status)
+	}
+
+	in.put("job", "view: job\nfrom: jobs\nfields: [note]\npostgres:\n")
+	in.want(t, 0, "", "apply", "--wait")
+	wantDocuments(t, q, `job.stored 1 {"note":"b"}`)
+}
+
 func TestChangedViewSendsDifferences(t *testing.T) {
 	testplan.Subject(t, "documents")
 	const documents, view = 100_000, "view: job\nfrom: jobs\nfields: {text: {column: %s}}\npostgres:\n"

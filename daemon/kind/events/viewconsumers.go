@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors/postgres"
+	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -26,10 +27,6 @@ func CheckConsumedViews(cfg *config.Config, compiled []*views.View) (problems, o
 	var names []string
 	for _, v := range compiled {
 		names = append(names, v.Name())
-	}
-	secrets := sensitive.SecretsOf(cfg)
-	isSecret := func(s *row.Schema, c *row.Column) bool {
-		return !slices.Contains(s.Key, s.Column(c.Name)) && secrets.Has(c, []*row.Schema{s})
 	}
 	for _, name := range slices.Sorted(maps.Keys(cfg.Events.Consumers)) {
 		c, at := cfg.Events.Consumers[name], "events.consumers."+name
@@ -45,12 +42,24 @@ func CheckConsumedViews(cfg *config.Config, compiled []*views.View) (problems, o
 			for _, problem := range consumerRules(&c).CheckForView(compiled[i].Fields()) {
 				ofRules = append(ofRules, cfg.Problem(at, problem))
 			}
-			if column := compiled[i].ShownColumn(isSecret); column != "" {
+			if column := shownSecret(cfg, compiled[i], nil); column != "" {
 				ofRules = append(ofRules, cfg.Problem(at+".view", "view "+c.View+" shows a secret: "+row.SecretError(column).Error()))
 			}
 		}
 	}
 	return problems, ofRules
+}
+
+// shownSecret returns the secret column that is a field of a view, or "". With a registry, earlier names count, too.
+func shownSecret(cfg *config.Config, v *views.View, registry *schemas.Registry) string {
+	secrets := sensitive.SecretsOf(cfg)
+	return v.ShownColumn(func(s *row.Schema, c *row.Column) bool {
+		versions := []*row.Schema{s}
+		if registry != nil {
+			versions = append(registry.Lineage(s.OID), s)
+		}
+		return !slices.Contains(s.Key, s.Column(c.Name)) && secrets.Has(c, versions)
+	})
 }
 
 // checkSinkOfViews returns an error if a consumer has a view, and the source cannot see changes of the Postgres sink. A

@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/delivery/relay"
 	"github.com/lanternist/lanternist/delivery/stream"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/views"
@@ -43,8 +44,8 @@ func parseFilter(text string) (*relay.Route, error) {
 	return relay.NewRoute(relay.Rules{When: f.When, Pattern: f.Pattern})
 }
 
-// viewReader reads a view for one consumer. It returns no documents that the consumer's filter would misread. It
-// implements consumers.ViewState.
+// viewReader reads a view for one consumer. It returns no documents that have a secret, or that the consumer's filter
+// would misread. It implements consumers.ViewState.
 type viewReader struct {
 	*viewLedger
 	rules relay.Rules
@@ -52,7 +53,8 @@ type viewReader struct {
 	mu      sync.Mutex
 	own     *kind.Definition // the newest one with these rules; its Value is the file of the view
 	checked viewVersions
-	unfit   error // of checked
+	unfit   error             // of checked
+	secrets map[string]string // the secret column that each definition shows, by its hash
 }
 
 // readerOf returns the reader of a consumer's view, or nil if it has none.
@@ -62,7 +64,7 @@ func readerOf(c *consumerObjects, spec *consumerSpec) *viewReader {
 	}
 	rules := consumerRules(&spec.Consumer)
 	rules.Key, rules.Topic = "", ""
-	return &viewReader{viewLedger: c.ledgerOf(spec), rules: rules, own: spec.definition}
+	return &viewReader{viewLedger: c.ledgerOf(spec), rules: rules, own: spec.definition, secrets: map[string]string{}}
 }
 
 // feed returns the feed of the consumer, and what is left of its route. It sets which events its projector hands on.
@@ -100,12 +102,12 @@ func (r *viewReader) addTo(s projectors.Status) projectors.Status {
 		s.State, s.Error = projectors.StateRetrying, problem
 	case unfit != nil && view.Generation != 0:
 		s.State, s.Error = projectors.StateWaiting, unfit.Error()
-		s.Hint = "unless a build or a migration is under way, make the view's file and the filter agree, and run `lanternist apply`"
+		s.Hint = "unless a build or a migration is under way, make the view's file and the consumer agree, and run `lanternist apply`"
 	}
 	return s
 }
 
-// check returns an error that wraps consumers.ErrUnfitFilter if the filter does not fit a generation.
+// check returns an error that wraps consumers.ErrUnfitView if the consumer must not get the documents of a generation.
 func (r *viewReader) check(generation sink.Info) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -113,14 +115,20 @@ func (r *viewReader) check(generation sink.Info) error {
 	if next := r.host.State().ObjectStatus(r.own.Name).Target; next != nil && next.Same(&r.own.Object) {
 		r.own = next
 	} else if next != nil && len(r.rules.DocumentPaths()) > 0 { // the view may have switched already
-		return fmt.Errorf("%w: the consumer is being changed", consumers.ErrUnfitFilter)
+		return fmt.Errorf("%w: the consumer is being changed", consumers.ErrUnfitView)
 	}
-	now := viewVersions{hash: generation.Hash, stored: generation.Definition, paused: len(r.status().Paused) > 0}
+	now := viewVersions{cfg: r.host.ConfigInForce(), hash: generation.Hash, stored: generation.Definition, paused: len(r.status().Paused) > 0}
 	now.file, _ = r.own.Value.(*views.Definition)
 	if now.wanted, now.served = r.compiled(); now != r.checked {
 		r.checked, r.unfit = now, nil
 		if why := now.misfit(r.rules); why != "" {
-			r.unfit = fmt.Errorf("%w: in the live generation of view %s, %s", consumers.ErrUnfitFilter, r.view, why)
+			r.unfit = fmt.Errorf("%w: in the live generation of view %s, %s", consumers.ErrUnfitView, r.view, why)
+		}
+		for _, v := range now.compiled() {
+			r.secrets[v.Hash()] = shownSecret(now.cfg, v, r.host.Registry)
+		}
+		if column := r.secrets[now.hash]; column != "" {
+			r.unfit = fmt.Errorf("%w: view %s shows a secret: %w", consumers.ErrUnfitView, r.view, row.SecretError(column))
 		}
 	}
 	return r.unfit
@@ -130,12 +138,17 @@ func (l *viewLedger) compiled() (wanted, served *views.View) {
 	return l.host.State().CompiledView(l.view, sinks.Postgres)
 }
 
-// viewVersions has what decides whether a filter fits a generation. Each pointer may be nil.
+// viewVersions has what decides whether a consumer fits a generation. Each pointer may be nil.
 type viewVersions struct {
+	cfg            *config.Config
 	file           *views.Definition // that the filter was applied with
 	hash, stored   string            // of the generation
 	wanted, served *views.View
 	paused         bool
+}
+
+func (v viewVersions) compiled() []*views.View {
+	return slices.DeleteFunc([]*views.View{v.wanted, v.served}, func(c *views.View) bool { return c == nil })
 }
 
 // misfit returns why rules would misread the documents of the generation, or "".
@@ -144,7 +157,7 @@ func (v viewVersions) misfit(rules relay.Rules) string {
 	if len(paths) == 0 {
 		return ""
 	}
-	compiled := slices.DeleteFunc([]*views.View{v.wanted, v.served}, func(c *views.View) bool { return c == nil })
+	compiled := v.compiled()
 	var live *views.Definition
 	if i := slices.IndexFunc(compiled, func(c *views.View) bool { return c.Hash() == v.hash }); i >= 0 {
 		live = compiled[i].Declared()
