@@ -19,7 +19,7 @@ type tenantCheck struct {
 
 // Reachable is projectors.Runner.Reachable. What the runner knew before another node ran the view does not count.
 func (p *runner) Reachable() ([]projectors.Reachable, bool) {
-	if p.duty != nil && !p.opened.Load() && !p.Surveyed() {
+	if p.duty != nil && !p.opened.Load() && !p.ReachableIsCurrent() {
 		return nil, false
 	}
 	return p.Runner.Reachable()

@@ -65,7 +65,7 @@ func (c *claims) publish(name string) {
 	}
 }
 
-// silenceMax is how many reviews in a row may find that the sink has taken nothing, although it was offered something.
+// silenceMax is the number of consecutive reviews in which writes may be open without any of them succeeding.
 const silenceMax = 3
 
 // offers counts the writes of documents and checkpoints. It is safe for concurrent use.

@@ -22,12 +22,12 @@ type generationSet struct {
 	// interrupted is the error that ended the live updater. A repair or a promotion clears it.
 	interrupted error
 	// lost is the definition that readers had when the sink went back. It is nil once a generation is followed again.
-	lost      *definition
-	surveyed  atomic.Bool           // see Runner.Surveyed
-	fenced    atomic.Bool           // the sink was fenced since open began
-	term      atomic.Uint64         // of the last fence; 0 if another process may have written the view since
-	requested atomic.Bool           // a Rebuild or Redefine is running
-	failure   atomic.Pointer[error] // the fatal error of the last build of the configured definition; may be nil
+	lost               *definition
+	reachableIsCurrent atomic.Bool           // see Runner.ReachableIsCurrent
+	fenced             atomic.Bool           // the sink was fenced since open began
+	term               atomic.Uint64         // of the last fence; 0 if another process may have written the view since
+	requested          atomic.Bool           // a Rebuild or Redefine is running
+	failure            atomic.Pointer[error] // the fatal error of the last build of the configured definition; may be nil
 
 	shown     atomic.Pointer[sink.Generation] // the live generation; nil, or a pointer to nil, if none could be opened
 	reachable atomic.Pointer[[]Reachable]     // nil until the live generation is known

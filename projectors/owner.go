@@ -53,7 +53,7 @@ func (p *projector) sameHistory(epoch string) bool {
 // promised returns the watermark of a checkpoint as a position of the present epoch. For a checkpoint of an earlier
 // epoch, it is capped at the position where the source left that epoch.
 func (p *projector) promised(live sink.Info, cp sink.Checkpoint) mirror.Progress {
-	promise := promiseOf(cp)
+	promise := watermarkOf(cp)
 	if left, earlier := p.cfg.Epochs[live.Epoch]; earlier && live.Epoch != p.cfg.Epoch {
 		promise.LSN = min(promise.LSN, left)
 	}

@@ -34,11 +34,12 @@ func (gs *generationSet) setReachable(live sink.Info, def *definition, built boo
 		one.Declared = defs[0]
 	}
 	gs.reachable.Store(&[]Reachable{one})
-	gs.surveyed.Store(true)
+	gs.reachableIsCurrent.Store(true)
 }
 
-// Surveyed reports whether the result of Reachable is from the present Run.
-func (r *Runner) Surveyed() bool { return r.generations.surveyed.Load() }
+// ReachableIsCurrent reports whether the runner has read the sink since Run was last called. Until then, Reachable may
+// return the generations of an earlier call.
+func (r *Runner) ReachableIsCurrent() bool { return r.generations.reachableIsCurrent.Load() }
 
 // preview lets readers use a live generation of the wanted definition before it is opened. Opening needs writes, which a
 // full or read-only sink may refuse for long. It reports whether the journal continues the generation's checkpoint.
@@ -48,7 +49,7 @@ func (gs *generationSet) preview(ctx context.Context, live sink.Info) (continues
 	if err != nil || !found {
 		return false // opening the generation reports it
 	}
-	if !gs.surveyed.Load() && def.built(live) {
+	if !gs.reachableIsCurrent.Load() && def.built(live) {
 		gs.stale.Store(cp.Stale)
 		gs.status.live.Store(int64(live.Number))
 		gs.setReachable(live, def, true)

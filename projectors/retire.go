@@ -12,7 +12,13 @@ import (
 // generations may be removed already. progress may be nil; it counts generations. Retire returns ErrNotRunning if no
 // live generation is followed or the runner is building one by itself, and ErrRebuilding if another change is running.
 func (r *Runner) Retire(ctx context.Context, progress Progress) error {
-	if err := r.retire(ctx, nil, progress); err != nil {
+	err := r.changeFollowed(ctx, func(ctx context.Context) error {
+		if _, err := r.endPreparation(ctx, nil); err != nil {
+			return err
+		}
+		return r.retire(ctx, func(sink.Info) bool { return true }, progress)
+	})
+	if err != nil {
 		return fmt.Errorf("retire generations of %s: %w", r.projector.cfg.Name, err)
 	}
 	return nil
@@ -23,11 +29,11 @@ func RetireIf(ctx context.Context, r *Runner, matches func(sink.Info) bool) erro
 	if !slices.ContainsFunc(r.generations.inventory.others(), func(g heldGeneration) bool { return matches(g.info) }) {
 		return nil
 	}
-	return r.retire(ctx, matches, nil)
+	return r.changeFollowed(ctx, func(ctx context.Context) error { return r.retire(ctx, matches, nil) })
 }
 
-// retire removes the generations that match. If matches is nil, it removes all, and also a prepared one.
-func (r *Runner) retire(ctx context.Context, matches func(sink.Info) bool, progress Progress) error {
+// changeFollowed runs the only change of the generations. Its context ends when the live one is no longer followed.
+func (r *Runner) changeFollowed(ctx context.Context, change func(context.Context) error) error {
 	if !r.changing.CompareAndSwap(false, true) {
 		return ErrRebuilding
 	}
@@ -37,16 +43,16 @@ func (r *Runner) retire(ctx context.Context, matches func(sink.Info) bool, progr
 		return err
 	}
 	defer cancel()
-	if matches == nil {
-		if _, err := r.endPreparation(ctx, nil); err != nil {
-			return err
-		}
-	}
+	return change(ctx)
+}
+
+// retire removes the generations that match.
+func (r *Runner) retire(ctx context.Context, matches func(sink.Info) bool, progress Progress) error {
 	if !r.generations.building.TryLock() { // held while the runner builds a generation by itself
 		return ErrNotRunning
 	}
 	defer r.generations.building.Unlock()
-	others := slices.DeleteFunc(r.generations.inventory.others(), func(g heldGeneration) bool { return matches != nil && !matches(g.info) })
+	others := slices.DeleteFunc(r.generations.inventory.others(), func(g heldGeneration) bool { return !matches(g.info) })
 	for i, g := range others {
 		if progress != nil {
 			progress(int64(i), int64(len(others)))

@@ -112,7 +112,7 @@ func (r *Runner) start(ctx context.Context, again switchRequest) error {
 		return fmt.Errorf("projector %s: %w", p.cfg.Name, ErrRunning)
 	}
 	defer p.status.running.Store(false)
-	defer r.generations.surveyed.Store(false)
+	defer r.generations.reachableIsCurrent.Store(false)
 	p.cfg.Congestion.join(r)
 	defer p.cfg.Congestion.leave(r)
 	defer p.cfg.Circuit.Join(p.cfg.Name)()

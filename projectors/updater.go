@@ -58,7 +58,7 @@ type updater struct {
 func (gs *generationSet) newUpdater(def *definition, g sink.Generation, info sink.Info, cp sink.Checkpoint) *updater {
 	u := &updater{
 		set: gs, def: def, view: def.View, generation: g, info: info, live: info.Live, served: info.Live || cp.Served, letters: gs.letterbox(info.Number, !info.Live),
-		position: cp.Offset, round: cp.Round, mark: promiseOf(cp), next: cp.Offset.Sequence(), vectors: gs.vectorsOf(def.View, g),
+		position: cp.Offset, round: cp.Round, mark: watermarkOf(cp), next: cp.Offset.Sequence(), vectors: gs.vectorsOf(def.View, g),
 		repaired: cp.Repaired, name: gs.generationName(info.Number),
 	}
 	if u.next == 0 { // at the journal's beginning
@@ -80,8 +80,8 @@ func (gs *generationSet) newUpdater(def *definition, g sink.Generation, info sin
 	return u
 }
 
-// promiseOf returns the watermark of a checkpoint. Its offset is unknown, and 0, in the middle of a round.
-func promiseOf(cp sink.Checkpoint) mirror.Progress {
+// watermarkOf returns the watermark of a checkpoint. Its offset is unknown, and 0, in the middle of a round.
+func watermarkOf(cp sink.Checkpoint) mirror.Progress {
 	if cp.Round > cp.Offset || cp.Stale.Has("") {
 		return mirror.Progress{LSN: cp.LSN}
 	}

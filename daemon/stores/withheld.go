@@ -20,7 +20,7 @@ import (
 	"github.com/lanternist/lanternist/views/starter"
 )
 
-// The keys of what no dead letter of an event repeats.
+// These keys record which columns have been removed from the dead letters of events.
 const (
 	keyStripped        = "engine/stripped-definitions" // the IDs of the definitions with withheld values
 	keyStrippedSecrets = "engine/stripped-secrets"     // the secrets that are stored
@@ -42,7 +42,7 @@ type columnList struct {
 	cached   sync.Map // of *reading, by a definition and the latest one of its table
 }
 
-// reading is how a definition is read.
+// reading is a definition in which the withheld and the secret columns are marked.
 type reading struct {
 	schema            *row.Schema
 	excluded, secrets []string // names of columns, which need not be stored

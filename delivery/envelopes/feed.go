@@ -37,7 +37,7 @@ func (f Feed) Append(ctx context.Context, dst []event.Envelope, ev *event.Event)
 
 // AppendWithRecovered is Translator.AppendWithRecovered for the consumer.
 func (f Feed) AppendWithRecovered(ctx context.Context, dst []event.Envelope, ev *event.Event) ([]event.Envelope, error) {
-	all, missed, err := f.translate(ctx, dst, ev)
+	all, missed, err := f.appendWithFailures(ctx, dst, ev)
 	if err != nil {
 		return dst, err
 	}

@@ -138,13 +138,13 @@ func (t *Translator) Append(ctx context.Context, dst []event.Envelope, ev *event
 // AppendWithRecovered is like Append, and also appends the envelope of a recovered change. Rules make no events of it,
 // because the application may have reached that state in several steps, or not by a write at all.
 func (t *Translator) AppendWithRecovered(ctx context.Context, dst []event.Envelope, ev *event.Event) ([]event.Envelope, error) {
-	dst, _, err := t.translate(ctx, dst, ev)
+	dst, _, err := t.appendWithFailures(ctx, dst, ev)
 	return dst, err
 }
 
-// translate is AppendWithRecovered. missed has an envelope with a Failure for each event that could not be made. Its type
-// is "" if that is not known.
-func (t *Translator) translate(ctx context.Context, dst []event.Envelope, ev *event.Event) (all, missed []event.Envelope, err error) {
+// appendWithFailures appends the envelopes of an event, also of a recovered change. missed has an envelope with a Failure
+// for each event that could not be made. Its type is "" if that is not known.
+func (t *Translator) appendWithFailures(ctx context.Context, dst []event.Envelope, ev *event.Event) (all, missed []event.Envelope, err error) {
 	if ev.GivesContext() || ev.Derived { // the change of a fold's row only repeats the event
 		return dst, nil, nil
 	}

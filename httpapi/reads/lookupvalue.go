@@ -193,7 +193,7 @@ func lookupTimestamp(t *row.Type, text string) (string, error) {
 		}
 		return text, nil
 	}
-	text = strings.Replace(route.WithPlus(text), " ", "T", 1)
+	text = strings.Replace(route.RestoreZoneSign(text), " ", "T", 1)
 	if !zoned {
 		at, err := time.Parse("2006-01-02T15:04:05", text)
 		if err != nil {

@@ -238,7 +238,7 @@ func (q *queryReader) value(name, given string, schema *huma.Schema) (string, bo
 		return "", true
 	}
 	if textFormats[schema.Format].time {
-		text = WithPlus(text)
+		text = RestoreZoneSign(text)
 	}
 	typed, err := parseValue(text, schema)
 	if err != nil {
@@ -267,8 +267,8 @@ const quotes = "\"'`“”„‟‘’‚‛«»"
 // lostPlus matches a time whose zone has a space instead of the plus sign: in a URL, an unescaped + means a space.
 var lostPlus = regexp.MustCompile(`(T\d\d:\d\d[\d:.]*) (\d\d(:?\d\d)?)$`)
 
-// WithPlus restores the plus sign in the zone of a time, which a URL has turned into a space.
-func WithPlus(text string) string { return lostPlus.ReplaceAllString(text, "$1+$2") }
+// RestoreZoneSign restores the plus sign in the zone of a time, which a URL has turned into a space.
+func RestoreZoneSign(text string) string { return lostPlus.ReplaceAllString(text, "$1+$2") }
 
 // parseValue reads a value by the type and the format of its schema.
 func parseValue(text string, schema *huma.Schema) (any, error) {

@@ -23,13 +23,13 @@ func (p *plan) addAggregations(body object) {
 	}
 	for i, f := range p.Stats {
 		if all[statsName(i)] = statsBody(f, distinctExactMax); f.Nest != "" {
-			all[statsName(i)] = p.ofElements(f.Nest, "inner", object{"inner": all[statsName(i)]})
+			all[statsName(i)] = p.aggregateElements(f.Nest, "inner", object{"inner": all[statsName(i)]})
 		}
 	}
 	for i, f := range p.Ranges {
 		ranges := object{"filters": object{"filters": rangeClauses(f, p.Query.Ranges[i].Bounds, p.Bounds[i])}}
 		if p.Selection(f.Nest) != nil {
-			ranges = p.ofSelected(f, ofDocuments(ranges))
+			ranges = p.aggregateSelected(f, ofDocuments(ranges))
 		}
 		all[rangesName(i)] = ranges
 	}
@@ -69,10 +69,10 @@ func (p *plan) facetBody(f *query.Field, terms object) object {
 	}
 	terms["size"], terms["order"] = selectedValuesMax, []object{{"documents": "desc"}, {"_key": "asc"}}
 	if texts == nil {
-		return p.ofSelected(f, ofDocuments(object{"terms": terms}))
+		return p.aggregateSelected(f, ofDocuments(object{"terms": terms}))
 	}
 	terms["field"] = texts.field(pathTexts)
-	return p.ofSelected(f, texts.inside(ofDocuments(object{"terms": terms})))
+	return p.aggregateSelected(f, texts.inside(ofDocuments(object{"terms": terms})))
 }
 
 // rangeClauses returns a query for each range. The aggregation "range" would compare large integers as doubles.

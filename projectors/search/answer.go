@@ -49,7 +49,7 @@ type answerFacet struct {
 		Key   json.RawMessage `json:"key"`
 		Text  *string         `json:"key_as_string"`
 		Count int64           `json:"doc_count"`
-		// Documents and Inner answer plan.ofSelected.
+		// Documents and Inner answer plan.aggregateSelected.
 		Documents struct {
 			Count int64 `json:"doc_count"`
 		} `json:"documents"`

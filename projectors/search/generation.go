@@ -47,7 +47,7 @@ type record struct {
 	Writes           cells  `json:"writes,omitempty"`
 }
 
-// basis is what an index must have for its checkpoint to be true.
+// basis lists the writes that a checkpoint covers. The checkpoint is valid only if the index has them all.
 type basis struct {
 	Session uint64 `json:"session"`
 	Marks   []mark `json:"marks"` // of the requests that the checkpoint covers

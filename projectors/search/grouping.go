@@ -192,7 +192,7 @@ func (g *grouping) tree(levels []int, inElements bool) object {
 }
 
 func (g *grouping) intoElements(aggs object) object {
-	return object{elementsName: g.plan.ofElements(g.Nest, elementsName, aggs)}
+	return object{elementsName: g.plan.aggregateElements(g.Nest, elementsName, aggs)}
 }
 
 // statistics returns the statistics on the fields of a nested list, or with "" on those of the document.
@@ -219,10 +219,10 @@ func (g *grouping) measure(inElements bool) string {
 		path += ">inner>inner"
 	}
 	path += "." + string(g.Order.By)
-	switch ofElements := g.StatFields[g.Order.Stat].Nest != ""; {
-	case inElements && !ofElements:
+	switch aggregateElements := g.StatFields[g.Order.Stat].Nest != ""; {
+	case inElements && !aggregateElements:
 		return documentsName + ">" + path
-	case ofElements && !inElements:
+	case aggregateElements && !inElements:
 		return elementsName + ">" + elementsName + ">" + path
 	}
 	return path

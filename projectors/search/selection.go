@@ -14,16 +14,17 @@ import (
 // elements, and not that of documents. The buckets of 16 facets stay below the default of search.max_buckets.
 const selectedValuesMax = 2000
 
-// ofSelected applies an aggregation with buckets to the selected elements of a field's list, if it has a selection.
-func (p *plan) ofSelected(f *query.Field, aggregation object) object {
+// aggregateSelected applies an aggregation with buckets to the selected elements of a field's list, if it has a selection.
+func (p *plan) aggregateSelected(f *query.Field, aggregation object) object {
 	if p.Selection(f.Nest) == nil {
 		return aggregation
 	}
-	return p.ofElements(f.Nest, "inner", object{"inner": aggregation})
+	return p.aggregateElements(f.Nest, "inner", object{"inner": aggregation})
 }
 
-// ofElements applies aggregations to the selected elements of a list, or to all. name names the filter that selects them.
-func (p *plan) ofElements(list, name string, aggs object) object {
+// aggregateElements applies aggregations to the selected elements of a list, or to all if it has no selection. The
+// result is under the given name.
+func (p *plan) aggregateElements(list, name string, aggs object) object {
 	selected := object{"match_all": object{}}
 	if braces := p.Selection(list); braces != nil {
 		selected = groupClause(braces, true)
@@ -84,7 +85,7 @@ func ofDocuments(aggregation object) object {
 	return aggregation
 }
 
-// unwrapped returns the answer to the aggregation that ofSelected got. Its buckets count documents.
+// unwrapped returns the answer to the aggregation that aggregateSelected got. Its buckets count documents.
 func (a answerFacet) unwrapped() answerFacet {
 	if a.Inner == nil {
 		return a

@@ -58,8 +58,8 @@ func (s *Session[W]) Reach(cp Checkpoint) {
 	}
 }
 
-// succeed makes reads wait until the session has all that the one before it had. A generation that was created or written
-// before its promotion has caught up already, and its offsets may belong to another journal.
+// succeed refuses reads of s until its checkpoint reaches the highest offset of the session before it. It does nothing
+// if s has been written already: such a generation has caught up, and its offsets may belong to another journal.
 func (s *Session[W]) succeed(before *Session[W]) {
 	if s != nil && before != nil && s != before && !s.changed.Load() {
 		s.awaited.Store(max(before.highest.Load(), before.awaited.Load()))

@@ -36,7 +36,7 @@ func (m Mirror) Find(ctx context.Context, who privacy.Subject) (f Found, err err
 		}
 		rows := 0
 		err := s.Scan(t.OID, nil, func(_ []byte, rec mirror.Record) error {
-			says, err := m.Sealer.Says(t, rec.Schema, rec.Row, who)
+			says, err := m.Sealer.HasPersonalData(t, rec.Schema, rec.Row, who)
 			if says {
 				rows++
 			}

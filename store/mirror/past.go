@@ -144,8 +144,8 @@ func (s *Snapshot) Past(oids []uint32) (*Past, error) {
 // Bytes returns about how much memory the undone changes take.
 func (p *Past) Bytes() int { return p.bytes }
 
-// Loaded returns the position as of which the last of the tables was loaded, and a later time of the source's
-// clock. The time is zero if it is not known.
+// Loaded returns the position of the latest table load. It also returns a time, by the source's clock, at which the
+// source had passed that position. The time is zero if the mirror has not recorded it.
 func (p *Past) Loaded() (pglogrepl.LSN, time.Time) { return p.loadedAt, p.loadedBy }
 
 // Before notes that everything that committed at lsn or later has been undone, or is about to be. The rows of a table

@@ -48,7 +48,7 @@ func TestNewNamesStayPersonal(t *testing.T) {
 			t.Errorf("%s: personal columns %q, want %q", step.what, got, step.want)
 		}
 		values := []row.Value{text("1"), text("a"), text("b"), text("c")}[:len(s.Columns)]
-		says, err := sealer.Says(s, s, row.New(values...), privacy.Subject{Kind: step.schema + ".user", ID: "1"})
+		says, err := sealer.HasPersonalData(s, s, row.New(values...), privacy.Subject{Kind: step.schema + ".user", ID: "1"})
 		if personal := step.want != ""; err != nil || says != personal {
 			t.Errorf("%s: belongs to its subject: %v, %v", step.what, says, err)
 		}

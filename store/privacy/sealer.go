@@ -189,9 +189,9 @@ func (s *Sealer) Personal(schema *row.Schema) (bool, error) {
 	return len(plan) > 0, err
 }
 
-// Says reports whether a row has personal data of a subject. Its table has the definition now, and the row belongs to
-// the tenant of that definition.
-func (s *Sealer) Says(now, schema *row.Schema, r row.Row, who Subject) (bool, error) {
+// HasPersonalData reports whether a row has personal data of a subject. schema is the definition of the row. now is
+// the present definition of its table, which decides the tenant.
+func (s *Sealer) HasPersonalData(now, schema *row.Schema, r row.Row, who Subject) (bool, error) {
 	present, err := s.plan(now)
 	if err != nil {
 		return false, err

@@ -109,7 +109,7 @@ func checkpointNotices(t *testing.T, s Restorable) {
 	wantCheckpoint(t, opened(t, s.begin(t, 2), 1), 1)
 }
 
-// olderSession puts back a state that is older than the present one, but has had more writes.
+// olderSession tests the restore of a copy from an earlier session that counted more writes than the present one.
 func olderSession(t *testing.T, s Restorable) {
 	g := promoted(t, s.begin(t, 1), 1)
 	advance(t, g, 1)

@@ -51,14 +51,14 @@ func (r *redoer) Handle(ctx context.Context, events []event.Event) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	err := r.feed.handle(ctx, events, r.losses.Has, r.decideNew)
-	if unlessRefusal(err) == nil && !stream.Replaying(ctx) && slices.ContainsFunc(events, movesBookmark) {
+	if ignoreDeadLetters(err) == nil && !stream.Replaying(ctx) && slices.ContainsFunc(events, movesBookmark) {
 		r.handled = max(r.handled, events[len(events)-1].Offset)
 	}
 	return err
 }
 
-// unlessRefusal returns the error of processFeed.handle, or nil if that only names events which become dead letters.
-func unlessRefusal(err error) error {
+// ignoreDeadLetters returns err, or nil if err only names events that become dead letters.
+func ignoreDeadLetters(err error) error {
 	if _, refused := errors.AsType[*stream.PartialError](err); refused {
 		return nil
 	}
@@ -148,7 +148,7 @@ func (r *redoer) redo(ctx context.Context) error {
 		if errors.Is(err, io.EOF) {
 			return nil
 		} else if err == nil {
-			err = unlessRefusal(r.feed.handle(ctx, events, skips, decide)) // they were refused the first time, too
+			err = ignoreDeadLetters(r.feed.handle(ctx, events, skips, decide)) // they were refused the first time, too
 		}
 		if err != nil {
 			return fmt.Errorf("handle the inputs after %s again: %w", span.After, err)
