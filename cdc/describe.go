@@ -4,7 +4,6 @@ import (
 	"context"
 	"math"
 	"slices"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -119,20 +118,13 @@ func deduceCollations(ctx context.Context, conn *pgx.Conn, table *row.Schema, ty
 // commit before other sessions see it, so the catalog could otherwise be older than the stream. Renamed columns would
 // then not be recognized as excluded or personal.
 func awaitMigration(ctx context.Context, conn *pgx.Conn, table, xid uint32) error {
-	waits := backoff.New(backoff.Config{Min: 2 * time.Millisecond, Max: 500 * time.Millisecond})
-	for {
-		var locked bool
-		err := conn.QueryRow(ctx, `WITH locks AS (SELECT * FROM pg_locks WHERE granted)
+	return backoff.Repeat(ctx, commitWaits, func() (locked bool, err error) {
+		err = conn.QueryRow(ctx, `WITH locks AS (SELECT * FROM pg_locks WHERE granted)
 			SELECT EXISTS (SELECT FROM locks own JOIN locks l USING (virtualtransaction)
 			 WHERE own.transactionid = $2 AND own.mode = 'ExclusiveLock' AND l.relation = $1 AND l.mode = 'AccessExclusiveLock')`,
 			table, xid).Scan(&locked)
-		if err != nil || !locked {
-			return err
-		}
-		if err := waits.Wait(ctx); err != nil {
-			return err
-		}
-	}
+		return locked && err == nil, err
+	})
 }
 
 // sameShape reports whether two definitions have columns of the same names and types in the same order.

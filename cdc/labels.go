@@ -76,18 +76,17 @@ func (a *assembler) renewLabels(ctx context.Context, table *described, r row.Row
 	return a.describe(ctx, table)
 }
 
+// commitWaits spaces the queries that wait for the end of a transaction.
+var commitWaits = backoff.Config{Min: 2 * time.Millisecond, Max: 500 * time.Millisecond}
+
 // awaitCommit blocks until a transaction of the stream is visible to other sessions, because that transaction may
 // itself have changed a label. It returns the end of the log.
 func awaitCommit(ctx context.Context, conn *pgx.Conn, xid uint32) (pglogrepl.LSN, error) {
-	waits := backoff.New(backoff.Config{Min: 2 * time.Millisecond, Max: 500 * time.Millisecond})
-	for {
-		var m Moment
+	var m Moment
+	err := backoff.Repeat(ctx, commitWaits, func() (bool, error) {
+		m = Moment{}
 		err := conn.QueryRow(ctx, `SELECT `+momentColumns+` FROM pg_current_snapshot() s`).Scan(m.targets()...)
-		if err != nil || !m.Running(uint64(xid)) {
-			return m.Flushed, err
-		}
-		if err := waits.Wait(ctx); err != nil {
-			return 0, err
-		}
-	}
+		return err == nil && m.Running(uint64(xid)), err
+	})
+	return m.Flushed, err
 }

@@ -40,14 +40,10 @@ func (c *Client) Sync(ctx context.Context, view, token string, ids []string, opt
 // Wait blocks until a view reflects a token. After that, reads without the token reflect it, too. It repeats the
 // request while the view is behind or unavailable, until ctx is done.
 func (c *Client) Wait(ctx context.Context, view, token string) error {
-	pauses := backoff.New(backoff.Config{Max: time.Second}) // for a daemon that does not wait itself
-	for {
-		_, err := c.Sync(ctx, view, token, nil)
-		if err == nil || !errors.Is(err, ErrStale) && !errors.Is(err, ErrUnavailable) {
-			return err
+	return backoff.Repeat(ctx, backoff.Config{Max: time.Second}, func() (bool, error) { // for a daemon that does not wait itself
+		if _, err := c.Sync(ctx, view, token, nil); !errors.Is(err, ErrStale) && !errors.Is(err, ErrUnavailable) {
+			return false, err
 		}
-		if err := pauses.Wait(ctx); err != nil {
-			return err
-		}
-	}
+		return true, nil
+	})
 }

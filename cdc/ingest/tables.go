@@ -260,24 +260,21 @@ func (t *Tables) startCapture(ctx context.Context, names []string, tables []*row
 // settle waits until the source sends every change of new tables. If the publication may not be changed, it logs that
 // and returns.
 func (t *Tables) settle(ctx context.Context, names []string) error {
-	waits := backoff.New(backoff.Config{})
-	for {
+	return backoff.Repeat(ctx, backoff.Config{}, func() (bool, error) {
 		err := cdc.SettlePublication(ctx, t.source, names)
 		var refused *cdc.PublicationError
 		switch {
 		case err == nil:
-			return nil
+			return false, nil
 		case ctx.Err() != nil:
-			return context.Cause(ctx)
+			return false, context.Cause(ctx)
 		case errors.As(err, &refused):
 			t.log.Warn("changes of new tables may be missing until the owner has changed the publication", "error", err)
-			return nil
+			return false, nil
 		}
 		t.log.Warn("load of new tables postponed", "error", err)
-		if err := waits.Wait(ctx); err != nil {
-			return err
-		}
-	}
+		return true, nil
+	})
 }
 
 // forget makes the mirror drop tables.

@@ -134,18 +134,11 @@ const slotRelease = 2 * time.Second
 
 // lookAtIdleSource is lookAtSource, but waits for slotRelease if the slot is in use and that would stop the start.
 func (s *Source) lookAtIdleSource(ctx context.Context, facts *identity.Facts) error {
-	end, waits := time.Now().Add(slotRelease), backoff.New(backoff.Config{Min: 100 * time.Millisecond, Max: 500 * time.Millisecond})
-	for {
-		if err := lookAtSource(ctx, s.cfg, s.stores.Control, facts); err != nil {
-			return err
-		}
-		if facts.Reader() == nil || !identity.Compare(facts).Stops() || time.Now().After(end) {
-			return nil
-		}
-		if err := waits.Wait(ctx); err != nil {
-			return err
-		}
-	}
+	end := time.Now().Add(slotRelease)
+	return backoff.Repeat(ctx, backoff.Config{Min: 100 * time.Millisecond, Max: 500 * time.Millisecond}, func() (bool, error) {
+		err := lookAtSource(ctx, s.cfg, s.stores.Control, facts)
+		return err == nil && facts.Reader() != nil && identity.Compare(facts).Stops() && time.Now().Before(end), err
+	})
 }
 
 // logWarnings logs the tables that are left out, those that applications could not write to if they were published,

@@ -8,8 +8,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/lanternist/lanternist/internal/backoff"
 )
 
 // The codes of refused leases.
@@ -57,15 +55,11 @@ func (q *Queue) Nack(ctx context.Context, leases []string, delay *time.Duration,
 	})
 }
 
-func (q *Queue) delay(m *message, wanted *time.Duration) (d time.Duration) {
+func (q *Queue) delay(m *message, wanted *time.Duration) time.Duration {
 	if wanted != nil {
 		return *wanted
 	}
-	waits := backoff.New(q.cfg.Backoff)
-	for range m.Failures + 1 {
-		d = waits.Next()
-	}
-	return d
+	return q.cfg.Backoff.After(m.Failures + 1)
 }
 
 // Extend makes leases end at a duration from now; 0 means Config.Lease. It applies to all leased messages of their keys.

@@ -126,12 +126,12 @@ func (h *health) failed(t *trial, err error, now time.Time, held hold) (dead boo
 	}
 	if sink.Class(err) == sink.Permanent {
 		t.failures++
-		t.due = now.Add(h.wait(t.failures))
+		t.due = now.Add(h.backoff.After(t.failures))
 		return t.failures >= h.attempts
 	}
 	h.count(t, now)
 	if errors.Is(err, ErrBusy) {
-		h.pauseTo, t.due = h.probeAt, now.Add(h.wait(t.tries))
+		h.pauseTo, t.due = h.probeAt, now.Add(h.backoff.After(t.tries))
 		return false
 	}
 	limit, unavailable := max(h.attempts, 2), errors.Is(err, ErrUnavailable)
@@ -149,7 +149,7 @@ func (h *health) failed(t *trial, err error, now time.Time, held hold) (dead boo
 	case h.unexplained == 0:
 		return true
 	}
-	if t.due = now.Add(h.wait(t.failures)); t.failures+1 >= limit {
+	if t.due = now.Add(h.backoff.After(t.failures)); t.failures+1 >= limit {
 		t.due = later(t.due, now.Add(min(lastAttemptDelay, h.backoff.Max)))
 	}
 	return false
@@ -191,13 +191,4 @@ func (h *health) count(t *trial, now time.Time) {
 	if h.spaced(true) && !h.probeAt.After(now) {
 		h.probeAt = now.Add(h.probes.Next())
 	}
-}
-
-// wait returns the pause after a number of failures.
-func (h *health) wait(failures int) (d time.Duration) {
-	waits := backoff.New(h.backoff)
-	for range min(failures, 64) {
-		d = waits.Next()
-	}
-	return d
 }

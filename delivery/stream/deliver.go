@@ -148,19 +148,13 @@ func (p *Projector) deliverRest(ctx context.Context, events []event.Event, parti
 // offer calls handle until it succeeds, or the events were refused in the given number of attempts.
 func (p *Projector) offer(ctx context.Context, attempts int, handle func() error) error {
 	refused := 0
-	waits := backoff.New(p.cfg.Backoff)
-	for {
+	return backoff.Repeat(ctx, p.cfg.Backoff, func() (bool, error) {
 		err := p.repeat(ctx, handle)
-		if err == nil || sink.Class(err) != sink.Permanent {
-			return err
+		if refused++; err == nil || sink.Class(err) != sink.Permanent || refused >= attempts {
+			return false, err
 		}
-		if refused++; refused >= attempts {
-			return err
-		}
-		if err := waits.Wait(ctx); err != nil {
-			return err
-		}
-	}
+		return true, nil
+	})
 }
 
 // handle calls the handler. It first waits for the end of any other call.
@@ -250,29 +244,26 @@ func (p *Projector) eventID(ev *event.Event) string {
 
 // repeat calls do until it succeeds or returns an error that is not transient.
 func (p *Projector) repeat(ctx context.Context, do func() error) error {
-	waits := backoff.New(p.cfg.Backoff)
 	failing := false
 	defer func() {
 		if failing {
 			p.recovered()
 		}
 	}()
-	for {
+	return backoff.Repeat(ctx, p.cfg.Backoff, func() (bool, error) {
 		err := do()
 		switch {
 		case err == nil:
-			return nil
+			return false, nil
 		case ctx.Err() != nil:
-			return context.Cause(ctx)
+			return false, context.Cause(ctx)
 		case sink.Class(err) != sink.Transient:
-			return err
+			return false, err
 		}
 		p.failed(err, !failing)
 		failing = true
-		if err := waits.Wait(ctx); err != nil {
-			return err
-		}
-	}
+		return true, nil
+	})
 }
 
 // failed notes that an attempt failed and will be repeated.

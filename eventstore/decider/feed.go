@@ -163,12 +163,11 @@ func isGapOfStore(e event.Envelope) bool {
 
 // retry calls work until it succeeds or the context ends.
 func (f *feed) retry(ctx context.Context, work func() error) error {
-	waits := backoff.New(backoff.Config{})
-	for err := work(); err != nil; err = work() {
-		if stopped := waits.Wait(ctx); stopped != nil {
-			return stopped
+	return backoff.Repeat(ctx, backoff.Config{}, func() (bool, error) {
+		err := work()
+		if err != nil && ctx.Err() == nil {
+			f.log.Warn("retrying", "process", f.process.Name, "error", err)
 		}
-		f.log.Warn("retrying", "process", f.process.Name, "error", err)
-	}
-	return nil
+		return err != nil, nil
+	})
 }

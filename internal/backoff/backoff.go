@@ -5,6 +5,7 @@ package backoff
 
 import (
 	"context"
+	"fmt"
 	"math/rand/v2"
 	"time"
 )
@@ -42,6 +43,14 @@ func (b *Backoff) Next() time.Duration {
 	return floor + rand.N(bound-floor+1)
 }
 
+// After returns the wait that follows a number of consecutive failures, or 0 if there are none.
+func (c Config) After(failures int) time.Duration {
+	if failures <= 0 {
+		return 0
+	}
+	return (&Backoff{cfg: c, attempts: failures - 1}).Next()
+}
+
 // bound returns the upper bound of the next wait.
 func (b *Backoff) bound() time.Duration {
 	low, high := b.cfg.Min, b.cfg.Max
@@ -66,3 +75,19 @@ func (b *Backoff) Reset() { b.attempts = 0 }
 
 // Wait waits for the duration that Next returns, or until the context is done, and then returns the context's cause.
 func (b *Backoff) Wait(ctx context.Context) error { return Sleep(ctx, b.Next()) }
+
+// Repeat calls attempt, and waits between the calls, until it returns false. It then returns the error of that call. If
+// the context ends during a wait, it returns the context's cause, which is followed by the error of the last call.
+func Repeat(ctx context.Context, cfg Config, attempt func() (again bool, err error)) error {
+	for waits := New(cfg); ; {
+		again, err := attempt()
+		if !again {
+			return err
+		}
+		if cause := waits.Wait(ctx); cause != nil && err != nil {
+			return fmt.Errorf("%w: %w", cause, err)
+		} else if cause != nil {
+			return cause
+		}
+	}
+}

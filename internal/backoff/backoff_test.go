@@ -71,3 +71,39 @@ func TestWaitEndsWithTheContext(t *testing.T) {
 		}
 	})
 }
+
+func TestWaitAfterFailures(t *testing.T) {
+	cfg := Config{Min: time.Second, Max: time.Minute}
+	for failures, bound := range map[int]time.Duration{0: 0, 1: time.Second, 3: 4 * time.Second, 1000: time.Minute} {
+		if got := cfg.After(failures); got < bound/10 || got > bound {
+			t.Errorf("the wait after %d failures is %s, want between %s and %s", failures, got, bound/10, bound)
+		}
+	}
+}
+
+func TestRepeat(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		busy, refused, stopped := errors.New("busy"), errors.New("refused"), errors.New("stopped")
+		for _, c := range []struct {
+			results []error // of the attempts; all but refused are repeated
+			want    string
+		}{
+			{[]error{busy, nil, refused}, "refused"},
+			{[]error{nil, busy}, "stopped: busy"},
+			{[]error{busy, nil}, "stopped"},
+		} {
+			ctx, cancel := context.WithCancelCause(t.Context())
+			calls := 0
+			err := Repeat(ctx, Config{}, func() (bool, error) {
+				if calls++; calls == len(c.results) {
+					cancel(stopped)
+				}
+				return !errors.Is(c.results[calls-1], refused), c.results[calls-1]
+			})
+			cancel(nil)
+			if err == nil || err.Error() != c.want || calls != len(c.results) {
+				t.Errorf("%v: %v after %d calls, want %s", c.results, err, calls, c.want)
+			}
+		}
+	})
+}

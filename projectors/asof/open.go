@@ -78,18 +78,14 @@ func (s *Service) assemble(r Record) (*View, error) {
 // Run upgrades the views of earlier versions and removes what a crash left, as soon as the sinks let it. It then waits
 // for the end of the context, whose cause it returns.
 func (s *Service) Run(ctx context.Context) error {
-	waits := backoff.New(s.cfg.Backoff)
-	for {
-		err := errors.Join(s.upgradeAll(ctx), s.CleanUp(ctx))
-		if err == nil || ctx.Err() != nil {
-			<-ctx.Done()
-			return context.Cause(ctx)
+	return backoff.Repeat(ctx, s.cfg.Backoff, func() (bool, error) {
+		if err := errors.Join(s.upgradeAll(ctx), s.CleanUp(ctx)); err != nil && ctx.Err() == nil {
+			s.log.Warn("view as of a moment not upgraded or removed yet", "error", err)
+			return true, nil
 		}
-		s.log.Warn("view as of a moment not upgraded or removed yet", "error", err)
-		if err := waits.Wait(ctx); err != nil {
-			return context.Cause(ctx)
-		}
-	}
+		<-ctx.Done()
+		return false, context.Cause(ctx)
+	})
 }
 
 // CleanUp removes what a crash left.

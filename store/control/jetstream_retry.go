@@ -2,7 +2,6 @@ package control
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/lanternist/lanternist/internal/backoff"
@@ -32,25 +31,22 @@ func (s *jetStreamStore) read(ctx context.Context, request func(context.Context)
 }
 
 func (s *jetStreamStore) repeat(ctx context.Context, request func(context.Context) error) error {
-	retry := backoff.New(backoff.Config{Min: retryDelayMin, Max: retryDelayMax})
-	for {
+	return backoff.Repeat(ctx, backoff.Config{Min: retryDelayMin, Max: retryDelayMax}, func() (bool, error) {
 		if ctx.Err() != nil {
-			return context.Cause(ctx)
+			return false, context.Cause(ctx)
 		}
 		attempt, cancel := context.WithTimeout(ctx, requestTimeout)
+		defer cancel()
 		err := natsconn.ExplainSize(request(attempt))
-		cancel()
 		if err == nil || !natsconn.Passes(err) {
 			if s.away.Swap(false) {
 				s.log.Info("control store answers again")
 			}
-			return closedError(err)
+			return false, closedError(err)
 		}
 		if !s.away.Swap(true) {
 			s.log.Warn("control store does not answer, trying again", "error", err)
 		}
-		if waitErr := retry.Wait(ctx); waitErr != nil {
-			return fmt.Errorf("%w: %w", waitErr, err)
-		}
-	}
+		return true, err
+	})
 }

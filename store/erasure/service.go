@@ -186,21 +186,14 @@ func (s *Service) report(ctx context.Context, r *Record, erase bool, progress Pr
 
 // Run finishes erasures that were interrupted. Then it blocks until the context ends, and returns its cause.
 func (s *Service) Run(ctx context.Context) error {
-	waits := backoff.New(backoff.Config{})
-	for {
-		err := s.finish(ctx)
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
+	return backoff.Repeat(ctx, backoff.Config{}, func() (bool, error) {
+		if err := s.finish(ctx); err != nil && ctx.Err() == nil {
+			s.log.Warn("erasure not finished, trying again", "error", err)
+			return true, nil
 		}
-		if err == nil {
-			<-ctx.Done()
-			return context.Cause(ctx)
-		}
-		s.log.Warn("erasure not finished, trying again", "error", err)
-		if err := waits.Wait(ctx); err != nil {
-			return context.Cause(ctx)
-		}
-	}
+		<-ctx.Done()
+		return false, context.Cause(ctx)
+	})
 }
 
 func (s *Service) finish(ctx context.Context) error {

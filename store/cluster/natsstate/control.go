@@ -101,14 +101,12 @@ func (s *State) write(ctx context.Context, d cluster.Duty, id string, ops []cont
 // current returns a request that fails with ErrFenced unless a majority of the servers confirms a duty's term.
 func (s *State) current(d cluster.Duty) func(context.Context) error {
 	return func(ctx context.Context) error {
-		for delay := backoff.New(backoff.Config{Min: time.Millisecond, Max: retryDelayMax}); ; {
+		return backoff.Repeat(ctx, backoff.Config{Min: time.Millisecond, Max: retryDelayMax}, func() (bool, error) {
 			if err := s.write(ctx, d, rand.Text(), []control.Op{{Key: keyProbe}}); !isBusy(err) {
-				return err
+				return false, err
 			}
-			if err := delay.Wait(ctx); err != nil {
-				return err
-			}
-		}
+			return true, nil
+		})
 	}
 }
 

@@ -70,24 +70,21 @@ func (s *State) attempt(ctx, life context.Context, do request) error {
 
 // retry runs a request until it succeeds, fails permanently, or ctx or life ends.
 func (s *State) retry(ctx, life context.Context, do request) error {
-	delay := backoff.New(backoff.Config{Min: retryDelayMin, Max: retryDelayMax})
-	for {
+	return backoff.Repeat(ctx, backoff.Config{Min: retryDelayMin, Max: retryDelayMax}, func() (bool, error) {
 		err := s.attempt(ctx, life, do)
 		switch unreachable := errors.Is(err, journal.ErrUnreachable); {
 		case ctx.Err() != nil:
-			return err
+			return false, err
 		case !unreachable && !isBusy(err):
 			if s.away.Load() && life.Err() == nil && s.away.Swap(false) {
 				s.log.Info("NATS servers answer again")
 			}
-			return err
+			return false, err
 		case unreachable && !s.away.Swap(true):
 			s.log.Warn("request to the NATS servers failed, trying again", "error", err)
 		}
-		if cause := delay.Wait(ctx); cause != nil {
-			return fmt.Errorf("%w: %w", cause, err)
-		}
-	}
+		return true, err
+	})
 }
 
 // once is attempt on a verified connection.

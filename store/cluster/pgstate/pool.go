@@ -102,21 +102,17 @@ const terminateSession = `SELECT CASE WHEN backend_start = $2 THEN pg_terminate_
 
 // endSession terminates a session, and blocks until it has ended.
 func endSession(ctx context.Context, conn *connection, old session) error {
-	delay := backoff.New(backoff.Config{Min: time.Millisecond, Max: 100 * time.Millisecond})
-	for old.pid != 0 {
+	if old.pid == 0 {
+		return nil
+	}
+	return backoff.Repeat(ctx, backoff.Config{Min: time.Millisecond, Max: 100 * time.Millisecond}, func() (bool, error) {
 		var found pgconn.CommandTag
 		err := pgconnect.AsLogin(ctx, conn.Conn, func() (err error) {
 			found, err = conn.Exec(ctx, terminateSession, old.pid, old.started, old.user)
 			return err
 		})
-		if err != nil || found.RowsAffected() == 0 {
-			return err
-		}
-		if err := delay.Wait(ctx); err != nil {
-			return err
-		}
-	}
-	return nil
+		return err == nil && found.RowsAffected() > 0, err
+	})
 }
 
 // close waits for the requests in progress, and closes the connections. The state's life has ended.

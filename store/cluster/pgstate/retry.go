@@ -76,22 +76,19 @@ func (s *store) repeat(ctx context.Context, p *pool, timeout time.Duration, do r
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	delay := backoff.New(backoff.Config{Min: retryDelayMin, Max: retryDelayMax})
-	for {
+	return backoff.Repeat(ctx, backoff.Config{Min: retryDelayMin, Max: retryDelayMax}, func() (bool, error) {
 		err := p.run(ctx, timeout, do)
 		switch {
 		case err != nil && ctx.Err() != nil:
-			return fmt.Errorf("%w: %w", context.Cause(ctx), err)
+			return false, fmt.Errorf("%w: %w", context.Cause(ctx), err)
 		case !isTransient(err):
 			if s.away.Load() && s.away.Swap(false) {
 				s.log.Info("state database answers again")
 			}
-			return s.explain(err)
+			return false, s.explain(err)
 		case !s.away.Swap(true):
 			s.log.Warn("request to the state database failed; trying again", "error", err)
 		}
-		if cause := delay.Wait(ctx); cause != nil {
-			return fmt.Errorf("%w: %w", cause, err)
-		}
-	}
+		return true, err
+	})
 }

@@ -78,21 +78,17 @@ func (l *Log) follows(ctx context.Context, sequence uint64) error {
 
 // store publishes the entry, or its claim check, as msg until it is known to be stored.
 func (l *Log) store(ctx context.Context, sequence uint64, entry []byte, msg *nats.Msg) error {
-	retry := backoff.New(backoff.Config{Min: retryDelayMin, Max: retryDelayMax})
-	for {
+	return backoff.Repeat(ctx, backoff.Config{Min: retryDelayMin, Max: retryDelayMax}, func() (bool, error) {
 		failure := l.publish(ctx, sequence, msg)
 		if failure == nil {
-			return nil
+			return false, nil
 		}
-		stored, err := l.resolve(ctx, sequence, entry, failure)
-		if stored || err != nil {
-			return err
+		if stored, err := l.resolve(ctx, sequence, entry, failure); stored || err != nil {
+			return false, err
 		}
 		l.log.Warn("journal append not acknowledged, trying again", "sequence", sequence, "error", failure)
-		if err := retry.Wait(ctx); err != nil {
-			return fmt.Errorf("%w: %w", err, failure)
-		}
-	}
+		return true, failure
+	})
 }
 
 // publish sends msg once.

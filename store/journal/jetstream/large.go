@@ -113,15 +113,15 @@ func (l *Log) openPieces(ctx context.Context, wanted bool) (jetstream.Stream, er
 
 // storePieces stores the pieces of an entry and returns its claim check. It tries again until ctx ends.
 func (l *Log) storePieces(ctx context.Context, sequence uint64, entry []byte) (*claim, error) {
-	retry := backoff.New(backoff.Config{Min: retryDelayMin, Max: retryDelayMax})
-	for {
-		if _, err := l.openPieces(ctx, true); err == nil {
-			break
-		} else if errors.Is(err, nats.ErrConnectionClosed) || natsconn.SizeRefused(err) {
-			return nil, translate(err)
-		} else if waitErr := retry.Wait(ctx); waitErr != nil {
-			return nil, fmt.Errorf("%w: %w", waitErr, err)
+	err := backoff.Repeat(ctx, backoff.Config{Min: retryDelayMin, Max: retryDelayMax}, func() (bool, error) {
+		_, err := l.openPieces(ctx, true)
+		if errors.Is(err, nats.ErrConnectionClosed) || natsconn.SizeRefused(err) {
+			return false, translate(err)
 		}
+		return err != nil, err
+	})
+	if err != nil {
+		return nil, err
 	}
 	c := &claim{name: rand.Text(), length: uint64(len(entry)), crc: crc32.Checksum(entry, castagnoli)}
 	for rest := entry; len(rest) > 0; c.pieces++ {
@@ -143,26 +143,25 @@ func (l *Log) storePiece(ctx context.Context, sequence uint64, c *claim, piece [
 	msg := nats.NewMsg(l.pieceSubject(sequence, c.name))
 	msg.Header.Set(headerPiece, strconv.FormatUint(uint64(c.pieces), 10))
 	msg.Data = piece
-	retry := backoff.New(backoff.Config{Min: retryDelayMin, Max: retryDelayMax})
-	for {
+	err = backoff.Repeat(ctx, backoff.Config{Min: retryDelayMin, Max: retryDelayMax}, func() (bool, error) {
 		attempt, cancel := context.WithTimeout(ctx, l.timeout)
+		defer cancel()
 		ack, err := l.js.PublishMsg(attempt, msg, jetstream.WithExpectStream(l.name+piecesSuffix),
 			jetstream.WithMsgID(c.name+"."+strconv.FormatUint(uint64(c.pieces), 10)))
-		cancel()
 		switch {
 		case err == nil:
-			return ack.Sequence, nil
+			at = ack.Sequence
+			return false, nil
 		case errors.Is(err, nats.ErrConnectionClosed):
-			return 0, translate(err)
+			return false, translate(err)
 		case errors.Is(err, nats.ErrMaxPayload):
-			return 0, fmt.Errorf("%w: %w", journal.ErrTooLarge, err)
+			return false, fmt.Errorf("%w: %w", journal.ErrTooLarge, err)
 		}
 		err = natsconn.ExplainSize(err)
 		l.log.Warn("piece of a large journal entry not acknowledged, trying again", "sequence", sequence, "piece", c.pieces, "error", err)
-		if waitErr := retry.Wait(ctx); waitErr != nil {
-			return 0, fmt.Errorf("%w: %w", waitErr, err)
-		}
-	}
+		return true, err
+	})
+	return at, err
 }
 
 // readPieces puts a large entry together.
