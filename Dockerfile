@@ -3,7 +3,6 @@
 FROM golang:1.27-trixie AS build
 WORKDIR /src
 COPY go.mod go.sum ./
-COPY store/journal/segments/raft/go.mod store/journal/segments/raft/
 RUN --mount=type=cache,target=/go/pkg/mod go mod download
 COPY . .
 # Empty: the version in internal/buildversion/VERSION.

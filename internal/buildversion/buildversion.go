@@ -16,6 +16,8 @@ import (
 //go:embed VERSION
 var file string
 
+const timeLayout = "20060102150405"
+
 // Commit is the source of a build.
 type Commit struct {
 	Hash     string
@@ -30,7 +32,7 @@ func (c Commit) Version(declared string) string {
 		return number
 	}
 	// Without the "g", a hash could be a number with a leading zero, which is invalid.
-	version := fmt.Sprintf("%s-dev.%s.g%.12s", number, c.Time.UTC().Format("20060102150405"), c.Hash)
+	version := fmt.Sprintf("%s-dev.%s.g%.12s", number, c.Time.UTC().Format(timeLayout), c.Hash)
 	if c.Modified {
 		version += ".dirty"
 	}
@@ -39,15 +41,25 @@ func (c Commit) Version(declared string) string {
 
 // Current returns the version of this program. If Go has recorded no commit, that is the content of VERSION.
 func Current() string {
-	declared, recorded := strings.TrimSpace(file), map[string]string{}
+	declared := strings.TrimSpace(file)
 	if info, ok := debug.ReadBuildInfo(); ok {
-		for _, s := range info.Settings {
-			recorded[s.Key] = s.Value
+		if commit, found := commitOf(info); found {
+			return commit.Version(declared)
 		}
 	}
-	at, err := time.Parse(time.RFC3339, recorded["vcs.time"])
-	if err != nil {
-		return declared
+	return declared
+}
+
+// commitOf returns the commit of a build in a clone. go install records it only in a pseudo-version.
+func commitOf(info *debug.BuildInfo) (_ Commit, found bool) {
+	recorded := map[string]string{}
+	for _, s := range info.Settings {
+		recorded[s.Key] = s.Value
 	}
-	return Commit{Hash: recorded["vcs.revision"], Time: at, Modified: recorded["vcs.modified"] == "true"}.Version(declared)
+	if at, err := time.Parse(time.RFC3339, recorded["vcs.time"]); err == nil {
+		return Commit{Hash: recorded["vcs.revision"], Time: at, Modified: recorded["vcs.modified"] == "true"}, true
+	}
+	rest, hash, _ := strings.CutLast(info.Main.Version, "-")
+	at, err := time.Parse(timeLayout, rest[max(0, len(rest)-len(timeLayout)):])
+	return Commit{Hash: hash, Time: at}, err == nil
 }

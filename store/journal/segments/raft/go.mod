@@ -1,3 +1,0 @@
-module github.com/hashicorp/raft
-
-go 1.27.0
