@@ -3,6 +3,7 @@ package contracts
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"slices"
 
@@ -22,24 +23,24 @@ var errNoObject = errors.New("the data is not an object")
 
 // readObject reads an object.
 func readObject(data json.RawMessage) (object, error) {
-	decoder := json.NewDecoder(bytes.NewReader(data))
-	if t, err := decoder.Token(); err != nil || t != json.Delim('{') {
+	decoder := jsontext.NewDecoder(bytes.NewBuffer(data), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+	if t, err := decoder.ReadToken(); err != nil || t.Kind() != '{' {
 		return nil, errNoObject
 	}
 	var o object
-	for decoder.More() {
-		t, err := decoder.Token()
+	for decoder.PeekKind() != '}' {
+		t, err := decoder.ReadToken()
 		if err != nil {
 			return nil, err
 		}
-		var value json.RawMessage
-		if err := decoder.Decode(&value); err != nil {
+		name := t.String()
+		value, err := decoder.ReadValue()
+		if err != nil {
 			return nil, err
 		}
-		o = o.set(t.(string), value) // names of members are strings
+		o = o.set(name, json.RawMessage(value.Clone()))
 	}
-	_, err := decoder.Token()
-	return o, err
+	return o, nil
 }
 
 // get returns the value of a member, or nil.

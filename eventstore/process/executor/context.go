@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"io"
 	"maps"
@@ -66,7 +67,9 @@ func (d *Decider) inherit(e *event.Envelope, trace process.Trace) json.RawMessag
 // Other JSON has none.
 func membersOf(object json.RawMessage, wanted func(name string) bool) (members []string) {
 	var values map[string]any
-	if object == nil || newDecoder(string(object)).Decode(&values) != nil {
+	decoder := json.NewDecoder(bytes.NewReader(object))
+	decoder.UseNumber()
+	if decoder.Decode(&values) != nil {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
@@ -88,21 +91,13 @@ func objectOf(members []string) json.RawMessage {
 
 // fitsJSONB reports whether Postgres stores a member at about its size. It refuses U+0000, and expands exponents.
 func fitsJSONB(member string) bool {
-	for tokens := newDecoder("{" + member + "}"); ; {
-		token, err := tokens.Token()
-		text, _ := token.(string)
-		number, _ := token.(json.Number)
-		if err != nil || strings.ContainsRune(text, 0) || strings.ContainsAny(string(number), "eE") {
+	tokens := jsontext.NewDecoder(strings.NewReader("{"+member+"}"), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+	for {
+		token, err := tokens.ReadToken()
+		if err != nil || token.Kind() == '"' && strings.ContainsRune(token.String(), 0) || token.Kind() == '0' && strings.ContainsAny(token.String(), "eE") {
 			return errors.Is(err, io.EOF)
 		}
 	}
-}
-
-// newDecoder returns a decoder that keeps the digits of numbers.
-func newDecoder(text string) *json.Decoder {
-	d := json.NewDecoder(strings.NewReader(text))
-	d.UseNumber()
-	return d
 }
 
 // transactionContext returns the argument of lanternist.context for an SQL step. That costs an event of the journal, so
