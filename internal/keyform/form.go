@@ -49,12 +49,6 @@ func (f Form) Plain() bool { return f.Untyped() == Form{} }
 // Several reports whether the form can give more than one value.
 func (f Form) Several() bool { return f.Elements || f.Step > 0 }
 
-// Extended reports whether the form has a step that the first versions of this package lack. They would ignore it in a
-// stored form, and compute other values.
-func (f Form) Extended() bool {
-	return f.Trim || f.FromUTC || f.Equal != sqlvalue.Same || f.Period == week || f.Period == quarter
-}
-
 // Comparing returns the form followed by the steps Trim, Lower and Equal of another one.
 func (f Form) Comparing(by Form) Form {
 	if by.Lower {

@@ -83,8 +83,7 @@ func TestJSONOfAForm(t *testing.T) {
 	}
 }
 
-// A mirror with such a form must have a format that versions without its steps refuse.
-func TestExtendedForms(t *testing.T) {
+func TestStoredStepsOfForms(t *testing.T) {
 	for want, f := range map[string]Form{
 		`{"trim":true,"lower":true}`:                              parse(t, "lower(c)").For(&row.Type{Class: row.String, Name: "character"}),
 		`{"period":"day","zone":"Europe/Berlin","from_utc":true}`: parse(t, "day(c, Europe/Berlin)").For(&row.Type{Class: row.Timestamp}),
@@ -92,12 +91,12 @@ func TestExtendedForms(t *testing.T) {
 		`{"period":"quarter"}`:                                    parse(t, "quarter(c)"),
 		`{"equal":"number"}`:                                      {Equal: sqlvalue.Number},
 	} {
-		if got, err := json.Marshal(f); err != nil || string(got) != want || !f.Extended() {
-			t.Errorf("%s, %v, extended %t; want %s", got, err, f.Extended(), want)
+		if got, err := json.Marshal(f); err != nil || string(got) != want {
+			t.Errorf("%s, %v; want %s", got, err, want)
 		}
 	}
-	if parse(t, "day(c, Europe/Berlin)").For(&row.Type{Class: row.TimestampTZ}).Extended() {
-		t.Error("a period of a timestamptz is extended")
+	if parse(t, "day(c, Europe/Berlin)").For(&row.Type{Class: row.TimestampTZ}).FromUTC {
+		t.Error("a timestamptz is converted from UTC")
 	}
 }
 

@@ -168,7 +168,7 @@ func (m *Mirror) declare(kv keyvalue.Batch, d *declarations) error {
 	if err := setJSON(kv, metaKey(metaIndexes), d); err != nil {
 		return err
 	}
-	if err := kv.Set(metaKey(metaFormat), []byte{d.format()}, nil); err != nil {
+	if err := kv.Set(metaKey(metaFormat), []byte{formatVersion}, nil); err != nil {
 		return err
 	}
 	if err := m.applyDeclared(kv, d); err != nil {

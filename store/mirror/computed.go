@@ -52,24 +52,6 @@ func (ix Index) rules() string {
 	return strings.Join(all, ", ")
 }
 
-// format returns the format of a mirror with these indexes.
-func (d *declarations) format() byte {
-	format := byte(formatVersion)
-	for _, ix := range d.Indexes {
-		switch {
-		case slices.ContainsFunc(ix.Forms, func(f keyform.Form) bool { return f.Casing != "" }):
-			return formatCased
-		case len(ix.Include) > 0:
-			format = formatIncluding
-		case slices.ContainsFunc(ix.Forms, keyform.Form.Extended):
-			format = max(format, formatExtended)
-		case ix.Computed():
-			format = max(format, formatComputed)
-		}
-	}
-	return format
-}
-
 // retireOutdated marks the indexes that were built under other rules as not ready, so that EnsureIndexes builds them
 // again. It stores the mark before any batch skips them, because a later process may have the former rules again. d is
 // not yet shared.

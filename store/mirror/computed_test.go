@@ -157,7 +157,7 @@ func TestARowWithTooManyValuesHasOneEntryAndIsFound(t *testing.T) {
 }
 
 // testdata/format2 was written by release 5451cac. It has three orders and the index byCustomer.
-func TestFormat2OpensAndIsRaisedOnlyByComputedIndexes(t *testing.T) {
+func TestFormat2OpensAndTakesComputedIndexes(t *testing.T) {
 	r, dir := &registry{}, t.TempDir()
 	r.define(1, "orders", "id", "customer", "note")
 	must(t, os.CopyFS(dir, os.DirFS("testdata/format2")))
@@ -172,18 +172,16 @@ func TestFormat2OpensAndIsRaisedOnlyByComputedIndexes(t *testing.T) {
 	wantFormat(t, m, formatVersion)
 
 	must(t, m.EnsureIndexes(t.Context(), []Index{byCustomer, byLowerNote}))
-	wantFormat(t, m, formatComputed)
 	copyDir := filepath.Join(t.TempDir(), "copy")
 	_, err := m.Checkpoint(t.Context(), copyDir)
 	must(t, err)
 	copied := openAt(t, copyDir, r)
 	defer func() { must(t, copied.Close()) }()
-	wantFormat(t, copied, formatComputed)
+	wantFormat(t, copied, formatVersion)
 	want(t, "index of the copy", lookup(t, copied, byLowerNote, "gift"), []string{`"1"`, `"2"`})
 
 	byEqualNote := Index{OID: 1, Columns: []string{"note"}, Forms: []keyform.Form{{Equal: sqlvalue.Lower}}}
 	must(t, m.EnsureIndexes(t.Context(), []Index{byLowerNote, byEqualNote}))
-	wantFormat(t, m, formatExtended)
 	must(t, m.Close())
 	m = openAt(t, dir, r)
 	want(t, "extended index", lookup(t, m, byEqualNote, "gift"), []string{`"1"`, `"2"`})
@@ -192,10 +190,8 @@ func TestFormat2OpensAndIsRaisedOnlyByComputedIndexes(t *testing.T) {
 	must(t, m.EnsureIndexes(t.Context(), []Index{byCasedNote, byEqualNote}))
 	must(t, m.Close())
 	m = openAt(t, dir, r)
-	wantFormat(t, m, formatCased)
 	want(t, "index with a casing", lookup(t, m, byCasedNote, "gift"), []string{`"1"`, `"2"`})
 	must(t, m.EnsureIndexes(t.Context(), []Index{byLowerNote}))
-	wantFormat(t, m, formatComputed)
 
 	must(t, m.EnsureIndexes(t.Context(), []Index{byCustomer}))
 	wantFormat(t, m, formatVersion)

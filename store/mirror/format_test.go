@@ -59,7 +59,7 @@ func TestAnotherFormatIsRefused(t *testing.T) {
 	cfg := Config{Dir: t.TempDir()}
 	m, err := Open(cfg, &registry{}, slog.New(slog.DiscardHandler))
 	must(t, err)
-	must(t, m.db.Set(metaKey(metaFormat), []byte{formatCased + 1}, pebble.Sync))
+	must(t, m.db.Set(metaKey(metaFormat), []byte{formatVersion + 1}, pebble.Sync))
 	must(t, m.Close())
 	if _, err := Open(cfg, &registry{}, slog.New(slog.DiscardHandler)); !errors.Is(err, ErrFormat) {
 		t.Errorf("got %v, want %v", err, ErrFormat)

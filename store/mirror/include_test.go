@@ -99,7 +99,7 @@ func TestFormat4GetsIncludedColumnsAndLosesThemAgain(t *testing.T) {
 		plain  bool
 		format byte
 		rows   []string
-	}{{true, formatExtended, whole}, {false, formatIncluding, excerpts}, {false, formatIncluding, excerpts}, {true, formatExtended, whole}} {
+	}{{true, 4, whole}, {false, formatVersion, excerpts}, {false, formatVersion, excerpts}, {true, formatVersion, whole}} {
 		m, err := Open(Config{Dir: dir, PlainIndexes: step.plain}, r, slog.New(slog.DiscardHandler))
 		must(t, err)
 		if !m.Loaded(1) {

@@ -32,15 +32,9 @@ const (
 	metaLoads    = "loads"
 	metaPosition = "position"
 
-	// The format is formatVersion unless an index needs a higher one, which keeps older versions from filling that
-	// index with wrong entries. A computed index needs formatComputed, a keyform.Form.Extended form needs
-	// formatExtended, included columns need formatIncluding, and a form with a Casing needs formatCased. The formats
-	// differ in nothing else.
-	formatVersion   = 2
-	formatComputed  = 3
-	formatExtended  = 4
-	formatIncluding = 5
-	formatCased     = 6
+	// Each format only adds kinds of indexes to the one before it, so all are read alike.
+	formatOldest  = 2
+	formatVersion = 6
 )
 
 // position is how far the mirror has applied the journal and the stream.
@@ -121,9 +115,9 @@ func (m *Mirror) checkFormat() error {
 		}
 		return nil
 	}
-	if len(v) != 1 || v[0] < formatVersion || v[0] > formatCased {
+	if len(v) != 1 || v[0] < formatOldest || v[0] > formatVersion {
 		return fmt.Errorf("%w %d in %s: this version reads %d to %d; remove the folder to load the tables again",
-			ErrFormat, v, m.cfg.Dir, formatVersion, formatCased)
+			ErrFormat, v, m.cfg.Dir, formatOldest, formatVersion)
 	}
 	return nil
 }
