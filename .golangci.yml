@@ -1,6 +1,6 @@
 version: "2"
 run:
-  timeout: 0s  # no limit: in CI the linter gets only the time that the tests leave
+  timeout: 0s  # no limit: a slow machine must get the same result
 formatters:
   enable: [gofmt]
 linters:

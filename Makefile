@@ -47,7 +47,7 @@ build: ## build the program
 build-cost: ## the CPU time of make build with an empty build cache
 	@cache=$$(mktemp -d) && trap 'rm -rf "$$cache"' EXIT && GOCACHE=$$cache bash -c 'time $(MAKE) --no-print-directory build'
 
-test: programs e2e-binary ## the core, or a SUBJECT of .ci/subjects; ONLY names packages, RUN tests; takes SEED and SIZE=full
+test: programs e2e-binary ## the core, or a SUBJECT or part of .ci/subjects; ONLY names packages, RUN tests; takes SEED and SIZE=full
 	@$(TESTRUN) $(if $(value RUN),-run '$(value RUN)') $(SUBJECT:%='%') $(ONLY)
 
 test-full: ## the core and all subjects

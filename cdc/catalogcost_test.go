@@ -73,7 +73,7 @@ func (n planNode) work() float64 {
 }
 
 func TestCatalogQueriesAreLinear(t *testing.T) {
-	testplan.Subject(t, "source")
+	testplan.Subject(t, "source/capture")
 	t.Parallel()
 	// A query that compares each tenant with each other one handles more rows than this allows.
 	const tenants, rowsPerTenant, rowsOfSystem, mostQueries = 400, 300, 20_000, 60
@@ -126,7 +126,7 @@ func TestCatalogQueriesAreLinear(t *testing.T) {
 }
 
 func TestWatchesMissNoChange(t *testing.T) {
-	testplan.Subject(t, "source")
+	testplan.Subject(t, "source/capture")
 	t.Parallel()
 	// Roles belong to the server, so other tests would change the catalog of a shared one.
 	s := newSource(t, devstack.PostgresServer(t, servers.PostgresOptions{Version: "18"}).Database(), `

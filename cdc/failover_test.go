@@ -12,7 +12,7 @@ import (
 // TestSlotIsKeptOnStandbys checks that from Postgres 17 on a slot is created so that standbys keep it, and that an
 // existing one is altered. Before version 17, a note reports that standbys do not keep it.
 func TestSlotIsKeptOnStandbys(t *testing.T) {
-	testplan.Subject(t, "source")
+	testplan.Subject(t, "source/capture")
 	s := newSource(t, devstack.Postgres(t, devstack.Version("17")), plainTable)
 	s.setup()
 	if !s.slot().Failover {

@@ -93,7 +93,7 @@ func TestStreamSurvivesTheEndOfIdleSessions(t *testing.T) {
 
 // A standby that hangs stays connected, so only its position shows that the server waits for it.
 func TestHangingStandbyIsNamed(t *testing.T) {
-	testplan.Subject(t, "source")
+	testplan.Subject(t, "source/capture")
 	primary := devstack.PostgresServer(t, servers.PostgresOptions{Version: "17"})
 	standby := primary.Standby(t)
 	s := newSource(t, primary.Database(), plainTable)

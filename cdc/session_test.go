@@ -408,7 +408,7 @@ func TestSessionNoticesARewrittenTable(t *testing.T) {
 
 // A table that was never analyzed, with keys that are not numbers, is divided all the same.
 func TestSessionDividesAMillionUUIDs(t *testing.T) {
-	testplan.Subject(t, "source")
+	testplan.Subject(t, "source/capture")
 	t.Parallel()
 	s := newSource(t, devstack.Postgres(t), `CREATE TABLE ids (id uuid PRIMARY KEY, v int) WITH (autovacuum_enabled = off);
 		INSERT INTO ids SELECT gen_random_uuid(), g FROM generate_series(1, 1000000) g`)

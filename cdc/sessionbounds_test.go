@@ -13,7 +13,7 @@ import (
 )
 
 func TestCopyYieldsToAMigration(t *testing.T) {
-	testplan.Subject(t, "source")
+	testplan.Subject(t, "source/capture")
 	t.Parallel()
 	// The rows exceed the buffers of the sockets, so that the server waits for its client.
 	s := newSource(t, devstack.Postgres(t), plainTable, `INSERT INTO t SELECT g, repeat('x', 100000) FROM generate_series(1, 400) g`)

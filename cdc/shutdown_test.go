@@ -17,7 +17,7 @@ import (
 
 // TestFaultShutdownDuringDelivery stops the server while a delivery waits for its restart.
 func TestFaultShutdownDuringDelivery(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	faults.Cause(t, faults.Fault{
 		ID: "source-shutdown-during-delivery", Area: "Source",
 		Fault:   "The source shuts down while a delivery waits for its restart",
@@ -65,7 +65,7 @@ func TestFaultShutdownDuringDelivery(t *testing.T) {
 
 // The server would wait for ever, because wal_sender_timeout is off. Nothing is lost by leaving it.
 func TestServerStopsWhileADeliveryBlocks(t *testing.T) {
-	testplan.Subject(t, "source")
+	testplan.Subject(t, "source/capture")
 	for name, c := range map[string]struct {
 		rows      int
 		misdirect bool // as a load balancer does when the shutdown begins
@@ -113,7 +113,7 @@ func TestServerStopsWhileADeliveryBlocks(t *testing.T) {
 
 // A smart shutdown refuses new sessions, and lets the old ones commit.
 func TestSmartShutdownConfirmsNoCommit(t *testing.T) {
-	testplan.Subject(t, "source")
+	testplan.Subject(t, "source/capture")
 	t.Parallel()
 	server := devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{"synchronous_commit": "local"}})
 	s := newSource(t, server.Database(), plainTable)
@@ -148,7 +148,7 @@ func TestSmartShutdownConfirmsNoCommit(t *testing.T) {
 
 // pg_upgrade keeps only a slot that has confirmed the whole log.
 func TestFastShutdownConfirmsTheWholeLog(t *testing.T) {
-	testplan.Subject(t, "source")
+	testplan.Subject(t, "source/capture")
 	t.Parallel()
 	server := devstack.PostgresServer(t, servers.PostgresOptions{Version: "17"})
 	s := newSource(t, server.Database(), plainTable)

@@ -159,7 +159,7 @@ const statesOfProcess = "SELECT DISTINCT state FROM lanternist.instances WHERE s
 
 // The daemon is killed one crash point later each time. The next one must complete the change, and lose no input.
 func TestCrashAtEveryStepOfChangedProcesses(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	first := modelProcesses{"same": waits, "changed": waits, "gone": endsAtOnce}
 	second := modelProcesses{"same": waits, "changed": parks, "added": endsAtOnce}
 	m := newProcessModel(t)

@@ -39,7 +39,7 @@ var (
 // The process is killed one crash point later each time. The next one must complete the change, and lose no event.
 // Below full size, the test takes every fourth point, and other ones in each run.
 func TestCrashAtEveryStepOfChangedConsumers(t *testing.T) {
-	testplan.Subject(t, "relays")
+	testplan.Subject(t, "events/relays")
 	random, stride := rand.New(rand.NewPCG(testplan.Seed(t), 0)), testplan.Size(4, 1)
 	for _, by := range []string{"apply", "restart"} {
 		t.Run(by, func(t *testing.T) {

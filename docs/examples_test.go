@@ -37,13 +37,13 @@ func TestExamples(t *testing.T) {
 
 // TestExamplesOfOtherPages is TestExamples for the rest of the manual.
 func TestExamplesOfOtherPages(t *testing.T) {
-	testplan.Subject(t, "manual")
+	testplan.Subject(t, "tools/manual")
 	runExamples(t, false)
 }
 
 // TestCorePathInOneDatabase follows the core path as a reader does, with the database of the tutorial.
 func TestCorePathInOneDatabase(t *testing.T) {
-	testplan.Subject(t, "manual")
+	testplan.Subject(t, "tools/manual")
 	t.Parallel()
 	const between = "lanternist remove --yes\nrm -rf views lanternist.yaml"
 	if text, err := os.ReadFile("start/sample-database.md"); err != nil || !strings.Contains(string(text), between) {

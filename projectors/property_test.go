@@ -50,7 +50,7 @@ func (h *history) stale(mark pglogrepl.LSN, id, body string) bool {
 // No document is older than the watermark read before it, and in the end all are correct. Rows are changed, moved,
 // removed and truncated meanwhile; the runner is killed, and its sink fails.
 func TestNoDocumentIsOlderThanTheWatermark(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Run("joined", func(t *testing.T) { testNoDocumentIsOlder(t, compile(t, customerView), (*rowSet).documents) })
 	t.Run("by row", func(t *testing.T) { testNoDocumentIsOlder(t, compile(t, plainOrderView), (*rowSet).plain) })
 }

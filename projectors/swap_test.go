@@ -186,7 +186,7 @@ func (w *swap) pages(ctx context.Context, customer string, want int) error {
 // A view is redefined repeatedly, back and forth, while it is read in every way, with and without tokens. Readers get
 // the new definition long after the promotion. No read may fail, miss a document or return one older than its token.
 func TestReadersWhileAViewIsRedefined(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	w := newSwap(t)
 	stopSearch, stopCache := w.source.Run(w.searching), w.source.Run(w.caching)
 	defer func() {

@@ -31,7 +31,7 @@ var killTables = []string{"public.t0", "public.t1", "public.t2"}
 // TestKilledWhileTablesComeAndGo kills a process that adds and removes tables, and their indexes, under traffic. The
 // process that continues in its folder must have exactly what is captured then.
 func TestKilledWhileTablesComeAndGo(t *testing.T) {
-	testplan.Subject(t, "source")
+	testplan.Subject(t, "source/capture")
 	t.Parallel()
 	db := devstack.Postgres(t)
 	seed := testplan.Seed(t)

@@ -341,7 +341,7 @@ func (d *deployment) checkOnce() (changes int) {
 // TestTablesComeAndGoUnderTraffic adds and removes tables, with restarts, while many transactions, short and long, with
 // subtransactions and rollbacks, write to them. After each round the mirror must equal the source.
 func TestTablesComeAndGoUnderTraffic(t *testing.T) {
-	testplan.Subject(t, "source")
+	testplan.Subject(t, "source/capture")
 	t.Parallel()
 	versions(t, func(t *testing.T, db *devstack.Database) {
 		rounds := 4

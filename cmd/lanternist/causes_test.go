@@ -42,7 +42,7 @@ func TestTooManyEdges(t *testing.T) {
 }
 
 func TestOldCausesAreForgotten(t *testing.T) {
-	testplan.Subject(t, "limits")
+	testplan.Subject(t, "faults/limits")
 	g := newCauseGraph()
 	io.WriteString(g, envelope("first", "cause", "", 0))
 	for unknown := range 2 {

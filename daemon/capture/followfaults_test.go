@@ -18,7 +18,7 @@ const byItself = "nothing: the nodes continue by themselves"
 // While the follower is stopped, a table is removed, changed and added again. The journal has events of its earlier
 // capture, whose rows no later event removes.
 func TestFaultFollowerThatMissedAHole(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	faults.Cause(t, faults.Fault{
 		ID: "follower-missed-removal", Area: "Mirror", Answer: byItself,
 		Fault:   "a table is removed, changed and added again while a follower is stopped",
@@ -44,7 +44,7 @@ func TestFaultFollowerThatMissedAHole(t *testing.T) {
 }
 
 func TestFaultTakeOverDuringALoad(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	faults.Cause(t, faults.Fault{
 		ID: "take-over-during-load", Area: "Mirror", Answer: byItself,
 		Fault:   "the leader restarts during its load, and a follower takes over during its own",
@@ -100,7 +100,7 @@ func TestFaultTakeOverDuringALoad(t *testing.T) {
 }
 
 func TestFaultFromAndToASingleDaemon(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	faults.Cause(t, faults.Fault{
 		ID: "single-daemon-between-clusters", Area: "Mirror", Answer: byItself,
 		Fault:   "a single daemon becomes a node, and later runs alone and loads a table again",
@@ -144,7 +144,7 @@ func TestFaultFromAndToASingleDaemon(t *testing.T) {
 }
 
 func TestFaultFollowerAfterTheJournalWasTrimmed(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	faults.Cause(t, faults.Fault{
 		ID: "follower-behind-journal", Area: "Mirror", Answer: byItself,
 		Fault:   "the journal is trimmed while a follower does not read it",
@@ -191,7 +191,7 @@ func TestFaultFollowerAfterTheJournalWasTrimmed(t *testing.T) {
 }
 
 func TestFaultFollowerAcrossAGapAndANewJournal(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	faults.Cause(t, faults.Fault{
 		ID: "follower-across-gap", Area: "Mirror", Answer: byItself,
 		Fault:   "a gap is accepted, and the journal is replaced, while a follower runs",
@@ -233,7 +233,7 @@ func TestFaultFollowerAcrossAGapAndANewJournal(t *testing.T) {
 }
 
 func TestFaultFollowerDropsAnExcludedColumn(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	faults.Cause(t, faults.Fault{
 		ID: "follower-excluded-column", Area: "Mirror", Answer: byItself,
 		Fault:   "a column is excluded after a follower has loaded it",
@@ -262,7 +262,7 @@ func TestFaultFollowerDropsAnExcludedColumn(t *testing.T) {
 }
 
 func TestFaultFollowerWithoutTheFeed(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	faults.Cause(t, faults.Fault{
 		ID: "follower-without-feed", Area: "Mirror", Answer: byItself,
 		Fault:   "a follower cannot reach the leader",
@@ -289,7 +289,7 @@ func TestFaultFollowerWithoutTheFeed(t *testing.T) {
 }
 
 func TestFaultFollowerDoesNotWaitForATableThatIsGone(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	faults.Cause(t, faults.Fault{
 		ID: "follower-table-gone", Area: "Mirror", Answer: byItself,
 		Fault:   "a captured table is dropped before a follower has loaded it",
@@ -307,7 +307,7 @@ func TestFaultFollowerDoesNotWaitForATableThatIsGone(t *testing.T) {
 }
 
 func TestFaultFollowerInANewEpoch(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	faults.Cause(t, faults.Fault{
 		ID: "follower-new-epoch", Area: "Mirror", Answer: byItself,
 		Fault:   "a standby of the source is promoted while a follower runs",

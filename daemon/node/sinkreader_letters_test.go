@@ -34,7 +34,7 @@ func TestListsMarkOutdatedDocuments(t *testing.T) {
 }
 
 func TestTooManyLettersLeaveListsToTheHolder(t *testing.T) {
-	testplan.Subject(t, "limits")
+	testplan.Subject(t, "faults/limits")
 	w := newWorld(t, false)
 	w.apply(withLookup)
 	w.build(sinks.Postgres, withLookup, sink.Info{Number: 1}, "new")

@@ -19,7 +19,7 @@ import (
 )
 
 func TestFaultErasedEventsStayInFiles(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	r := faults.Cause(t, faults.Fault{
 		ID: "erased-events-stay-in-files", Area: "Sinks",
 		Fault:   "A person is erased whose events are in the audit index: Elasticsearch keeps documents in its files that were replaced",

@@ -98,7 +98,7 @@ func TestLifeOfOnePod(t *testing.T) {
 
 // TestLifeOfThePods follows docs/guides/kubernetes.md on the sample database.
 func TestLifeOfThePods(t *testing.T) {
-	testplan.Subject(t, "commands")
+	testplan.Subject(t, "tools/commands")
 	server := devstack.PostgresServer(t, servers.PostgresOptions{})
 	db := server.Database()
 	loadSample(t, db)

@@ -95,7 +95,7 @@ func newParentChart(t *testing.T, shape string) *chart {
 
 // TestHooksAroundMigrations runs the hooks of docs/guides/deployments.md. SQL stands for the Job of the migrations.
 func TestHooksAroundMigrations(t *testing.T) {
-	testplan.Subject(t, "deployments")
+	testplan.Subject(t, "migrations/deployments")
 	for shape, flag := range shapes {
 		t.Run(shape, func(t *testing.T) {
 			db := devstack.PostgresServer(t, servers.PostgresOptions{}).Database()

@@ -28,7 +28,7 @@ for resource in yaml.safe_load_all(sys.stdin):
 `
 
 func TestSchemas(t *testing.T) {
-	testplan.Subject(t, "commands")
+	testplan.Subject(t, "tools/commands")
 	python := devstack.Virtualenv(t, "kubernetes-validate", validatorPackages...)
 	chart := newChart(t, allValues...)
 	manifest := chart.template("--set=apply.prepare=true")

@@ -120,7 +120,7 @@ func mixedSearch(t *testing.T, random *rand.Rand) url.Values {
 
 // TestNonInterferenceOfText is TestNonInterference for text, meaning and the other parameters of a search page.
 func TestNonInterferenceOfText(t *testing.T) {
-	testplan.Subject(t, "access")
+	testplan.Subject(t, "views/access")
 	seed := testplan.Seed(t)
 	for name, sink := range map[string]ticketSink{"postgres": inPostgresWithVectors, "elasticsearch": inElasticsearch} {
 		t.Run(name, func(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 )
 
 func TestOnlyAFrozenHostIsAbandoned(t *testing.T) {
-	testplan.Subject(t, "source")
+	testplan.Subject(t, "source/capture")
 	t.Parallel()
 	db := devstack.Postgres(t)
 	first, url := faultproxy.ForURL(t, db.URL())

@@ -30,7 +30,7 @@ func differOnlyInSpelling(a, b string) bool {
 
 // Postgres calls strcoll, as sort does. Either the orders agree, or check warns of the locale.
 func TestOrdersOfCommonLocales(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	for name, letters := range commonLocales {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -58,7 +58,7 @@ func TestOrdersOfCommonLocales(t *testing.T) {
 
 // All codes of up to five characters have the order of strcoll.
 func TestOrderOfCodes(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	codes := []string{""}
 	for i := 0; len([]rune(codes[i])) < 5; i++ {

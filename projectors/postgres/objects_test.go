@@ -84,7 +84,7 @@ func TestHarmlessChanges(t *testing.T) {
 func TestRowSecurityOfTheSource(t *testing.T) { testRowSecurity(t) }
 
 func TestRowSecurityInOtherVersions(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	for _, version := range []string{"14", "18"} {
 		t.Run(version, func(t *testing.T) { testRowSecurity(t, devstack.Version(version)) })
 	}

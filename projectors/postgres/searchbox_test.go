@@ -34,12 +34,12 @@ func openIn(options ...devstack.DatabaseOption) searchtest.Open {
 func TestSearchBox(t *testing.T) { searchtest.Run(t, openIn()) }
 
 func TestSearchBoxInOtherEncoding(t *testing.T) {
-	testplan.Subject(t, "search")
+	testplan.Subject(t, "search/queries")
 	searchtest.Run(t, openIn(devstack.Encoding("SQL_ASCII")))
 }
 
 func TestMeaning(t *testing.T) {
-	testplan.Subject(t, "search")
+	testplan.Subject(t, "search/queries")
 	searchtest.RunMeaning(t, openIn(devstack.WithVectors()))
 }
 

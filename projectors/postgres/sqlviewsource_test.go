@@ -247,7 +247,7 @@ func (w sourceWorld) compare(state string, fields []sourceField) {
 // Each type of column and of expression gives the results of the source: without an index, with one that was added, and
 // with one that the generation was built with.
 func TestSQLViewAnswersAsTheSource(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	for _, locale := range []devstack.Locale{devstack.LocaleLibc, devstack.LocaleICU} {
 		t.Run(string(locale), func(t *testing.T) {
 			t.Parallel()

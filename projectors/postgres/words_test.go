@@ -140,7 +140,7 @@ func TestRefusedTexts(t *testing.T) {
 
 // TestEveryWordFindsItsDocument has a document for each script of Unicode.
 func TestEveryWordFindsItsDocument(t *testing.T) {
-	testplan.Subject(t, "search")
+	testplan.Subject(t, "search/queries")
 	t.Parallel()
 	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	letters := map[string][]rune{}

@@ -20,7 +20,7 @@ func TestDifferences(t *testing.T) { sinktest.RunDifferences(t, "elasticsearch-8
 
 // TestEngines runs the suites on the other servers that support the API of Elasticsearch.
 func TestEngines(t *testing.T) {
-	testplan.Subject(t, "engines")
+	testplan.Subject(t, "search/engines")
 	for _, release := range []string{"elasticsearch-9", "opensearch-2", "opensearch-3"} {
 		t.Run(release, func(t *testing.T) {
 			stack, err := servers.Start(t.Context(), servers.Options{Elasticsearch: &servers.ElasticsearchOptions{Release: release}})

@@ -336,7 +336,7 @@ func TestGroupsEqualSQL(t *testing.T) {
 
 // With more groups than can be read, an answer is exact, or marked, or refused.
 func TestManyGroups(t *testing.T) {
-	testplan.Subject(t, "search")
+	testplan.Subject(t, "search/queries")
 	var docs []idAndBody
 	for i := range query.GroupsMax + 1000 {
 		docs = append(docs, idAndBody{strconv.Itoa(i), fmt.Appendf(nil, `{"id":%d,"name":"n%[1]d","votes":%[1]d,"paid":true,"tags":["a","b","c"],"items":[{"qty":1}]}`, i)})

@@ -80,12 +80,12 @@ func TestSearchSuite(t *testing.T) { sinktest.RunSearch(t, engineOf(open)) }
 func TestRestrictedSuite(t *testing.T) { restrictedtest.Run(t, engineOf(open)) }
 
 func TestSearchBox(t *testing.T) {
-	testplan.Subject(t, "search")
+	testplan.Subject(t, "search/queries")
 	searchtest.Run(t, engineOf(open))
 }
 
 func TestMeaning(t *testing.T) {
-	testplan.Subject(t, "search")
+	testplan.Subject(t, "search/queries")
 	searchtest.RunMeaning(t, engineOf(open))
 }
 

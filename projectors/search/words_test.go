@@ -98,7 +98,7 @@ func randomText(random *rand.Rand) string {
 
 // TestNoQueryHarmsTheNode sends the worst queries to a node of its own. Each is answered or refused as a mistake.
 func TestNoQueryHarmsTheNode(t *testing.T) {
-	testplan.Subject(t, "search")
+	testplan.Subject(t, "search/queries")
 	c := ownNode(t)
 	random := rand.New(rand.NewPCG(testplan.Seed(t), 0))
 	for _, width := range []int{2, query.ClausesMax / query.WordsMax} {

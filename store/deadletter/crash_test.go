@@ -40,7 +40,7 @@ func (m *mortal) Delete(ctx context.Context, key string) error {
 // TestCutOffAnywhere interrupts each operation on letters after each of its changes of the control store. What was done
 // before must stay. Each letter must be there as a whole or not at all, and nothing may be left of the others.
 func TestCutOffAnywhere(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	t.Parallel()
 	long := []byte(strings.Repeat("x", pieceBytes+1))
 	work := map[string]func(ctx context.Context, s *Store) error{

@@ -16,7 +16,7 @@ import (
 // Two hundred thousand letters are neither read when the daemon starts nor held in memory. The check after every write
 // does not read any either.
 func TestFaultManyLetters(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	fault := faults.Cause(t, faults.Fault{
 		ID: "dead-letters-200000", Area: "Sinks", Fault: "a sink refuses 200,000 documents, and the daemon is started again",
 		Promise: "all letters are there after the start, in a few MiB of memory; writing other documents costs what it did",

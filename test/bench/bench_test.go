@@ -17,7 +17,7 @@ import (
 
 // TestBenchmark runs every workload with small numbers. The results have no meaning.
 func TestBenchmark(t *testing.T) {
-	testplan.Subject(t, "bench")
+	testplan.Subject(t, "tools/bench")
 	defer func(writers, rates, views []int) { rawWriters, liveRates, viewCounts = writers, rates, views }(rawWriters, liveRates, viewCounts)
 	rawWriters, liveRates, viewCounts = []int{1}, []int{500}, []int{1, 5}
 	cluster, space := devstack.Elasticsearch(t), redisstack.Keys(t)
@@ -66,7 +66,7 @@ var clusterWorkloads = []string{"state", "failover", "failover-jetstream", "node
 
 // TestBenchmarkOfCluster runs the workloads of clusters with small numbers and a short timeout.
 func TestBenchmarkOfCluster(t *testing.T) {
-	testplan.Subject(t, "bench")
+	testplan.Subject(t, "tools/bench")
 	defer func(counts []int, views int) { nodeCounts, nodeViews, failoverSection = counts, views, "" }(nodeCounts, nodeViews)
 	nodeCounts, nodeViews, failoverSection = []int{1, 3}, 3, "timeout: 1s"
 	wantOnRedis(t, "-only "+strings.Join(clusterWorkloads, ",")+" -failovers 1",
@@ -76,13 +76,13 @@ func TestBenchmarkOfCluster(t *testing.T) {
 
 // TestEndUsers runs the workloads of end users with small numbers. They check every document that they get.
 func TestEndUsers(t *testing.T) {
-	testplan.Subject(t, "bench")
+	testplan.Subject(t, "tools/bench")
 	wantOnRedis(t, "-only access,live -users 20", "open read, read with a rule of open, claims from a view of open, one subscriber, subscribe, all subscribers of one subscriber")
 }
 
 // TestBenchmarkOfVectors runs the workload of vectors with small numbers.
 func TestBenchmarkOfVectors(t *testing.T) {
-	testplan.Subject(t, "bench")
+	testplan.Subject(t, "tools/bench")
 	devstack.NeedMicromamba(t, "pgvector")
 	t.Setenv("LANTERNIST_ELASTICSEARCH_URL", devstack.Elasticsearch(t).URL())
 	const lines = "words load @, vectors load @ of words, words prices @, vectors prices @ of words, " +
@@ -92,7 +92,7 @@ func TestBenchmarkOfVectors(t *testing.T) {
 
 // TestBenchmarkOfKeystrokes types two names into each engine. The workload checks that they are found.
 func TestBenchmarkOfKeystrokes(t *testing.T) {
-	testplan.Subject(t, "bench")
+	testplan.Subject(t, "tools/bench")
 	devstack.NeedMicromamba(t, "Meilisearch")
 	t.Setenv("LANTERNIST_ELASTICSEARCH_URL", devstack.Elasticsearch(t).URL())
 	lines := func(engine, kinds string) string {
@@ -135,7 +135,7 @@ func wantOnRedis(t *testing.T, flags, want string) {
 
 // TestBenchmarkOfRelays sends a few events to each broker. The workers check what has arrived.
 func TestBenchmarkOfRelays(t *testing.T) {
-	testplan.Subject(t, "bench")
+	testplan.Subject(t, "tools/bench")
 	if _, err := exec.LookPath("mvn"); err != nil {
 		devstack.Missing(t, "mvn", err)
 	}

@@ -11,7 +11,7 @@ import (
 
 // TestConsole does the main task of each screen. Each subtest can run alone.
 func TestConsole(t *testing.T) {
-	testplan.Subject(t, "console")
+	testplan.Subject(t, "tools/console")
 	visit(t, "", []screenTask{
 		{"checks", findDefects}, {"token", requireToken}, {"scopes", hideScreens}, {"letters", redriveLetters}, {"views", verifyView}, {"document", traceDocument},
 		{"search", searchOrders}, {"search by text", searchShowroom}, {"search in long texts", searchArticles}, {"search groups", searchGroups},
@@ -24,7 +24,7 @@ func TestConsole(t *testing.T) {
 
 // TestConsoleWithPausedViews uses schema_change: evolve, with which a renamed or dropped column pauses a view.
 func TestConsoleWithPausedViews(t *testing.T) {
-	testplan.Subject(t, "console")
+	testplan.Subject(t, "tools/console")
 	visit(t, "schema_change: evolve, ", []screenTask{{"paused view", resumeView}, {"dropped column", dropColumn}})
 }
 

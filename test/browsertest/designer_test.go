@@ -115,7 +115,7 @@ func keepShortFieldsAndGroups(u *user) {
 
 // TestDesignerWithManyTables opens the designer on a schema of 90 tables. Most of them join the same table.
 func TestDesignerWithManyTables(t *testing.T) {
-	testplan.Subject(t, "console")
+	testplan.Subject(t, "tools/console")
 	program := findChromium(t)
 	schema := `CREATE TABLE catalogue_product (id int PRIMARY KEY, title text, upc text, structure text, rating float8);
 		INSERT INTO catalogue_product SELECT i, 'The Shellcoder''s Handbook, part ' || i, '978-0-7645-4468-' || i, 'standalone',
@@ -167,7 +167,7 @@ func TestDesignerWithManyTables(t *testing.T) {
 }
 
 func TestDesignerWritesLikeInit(t *testing.T) {
-	testplan.Subject(t, "console")
+	testplan.Subject(t, "tools/console")
 	program := findChromium(t)
 	const schema = `CREATE TABLE teams (id int PRIMARY KEY, scan bytea, rules_pdf text);
 		CREATE TABLE games (id int PRIMARY KEY, "guestId" int REFERENCES teams, host int REFERENCES teams)`

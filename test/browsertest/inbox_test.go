@@ -36,7 +36,7 @@ const (
 // TestTeamInbox uses the TypeScript client with the application of the guide for a team inbox. The daemon has its
 // default limits and no TLS, so Chromium uses HTTP/1.1, with six connections for all tabs. Each subtest can run alone.
 func TestTeamInbox(t *testing.T) {
-	testplan.Subject(t, "console")
+	testplan.Subject(t, "tools/browser")
 	program := findChromium(t)
 	d, site := openInbox(t)
 	browser := startChromium(t, program)

@@ -17,7 +17,7 @@ import (
 // TestInstantSearch uses the widgets of react-instantsearch with the adapter of the TypeScript client. After each
 // action, the whole page must equal what SQL returns.
 func TestInstantSearch(t *testing.T) {
-	testplan.Subject(t, "console")
+	testplan.Subject(t, "tools/browser")
 	program := findChromium(t)
 	d, site := openSearchSite(t)
 	browser := startChromium(t, program)

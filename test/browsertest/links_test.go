@@ -19,7 +19,7 @@ import (
 // TestLinksOfTheDemo follows every kind of link in the console of the demo. At full size, the demo has run for an hour.
 // The demo has no dead letters and no wrong documents, so TestConsole follows their links.
 func TestLinksOfTheDemo(t *testing.T) {
-	testplan.Subject(t, "console")
+	testplan.Subject(t, "tools/browser")
 	program := findChromium(t)
 	u := &user{T: t, deployment: &deployment{url: demoURL(t)}}
 	began := u.awaitTraffic(testplan.Size(20*time.Second, time.Hour))

@@ -12,7 +12,7 @@ import (
 
 // TestPreparation watches a deployment from `apply --prepare` to its switch.
 func TestPreparation(t *testing.T) {
-	testplan.Subject(t, "console")
+	testplan.Subject(t, "tools/console")
 	program := findChromium(t)
 	const note, memo = "view: note\nfrom: notes\nsearch: {}\nfields: ", "view: memo\nfrom: notes\nsearch: {}\nfields: "
 	d := deployWith(t, shop.Size{Customers: 3, Products: 3, Orders: 3}, "", "CREATE TABLE notes (id int PRIMARY KEY, stars int); INSERT INTO notes VALUES (1, 0)",

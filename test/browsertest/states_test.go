@@ -9,7 +9,7 @@ import (
 
 // TestStates checks what the screens show while they lack the whole, present answer.
 func TestStates(t *testing.T) {
-	testplan.Subject(t, "console")
+	testplan.Subject(t, "tools/console")
 	visit(t, "", []screenTask{
 		{"loading and failed", loadAndFail}, {"earlier hits", dimEarlierHits}, {"stalled", noticeStall}, {"cut off", sayWhatIsLeftOut},
 		{"verification", keepVerification}, {"jobs", nameThePhase}, {"long difference", showDifference}, {"restart", outliveRestart},

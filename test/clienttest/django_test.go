@@ -14,7 +14,7 @@ import (
 // TestDjango runs the project of docs/reading/django.md with the oldest and the newest Django: by its test runner, under
 // gunicorn and under uvicorn.
 func TestDjango(t *testing.T) {
-	testplan.Subject(t, "clients")
+	testplan.Subject(t, "tools/clients")
 	const guide = "docs/reading/django.md"
 	t.Setenv("PATH", filepath.Dir(harness.Binary(t))+string(os.PathListSeparator)+os.Getenv("PATH"))
 	for _, version := range []string{"5.2.20", "6.1.4"} {

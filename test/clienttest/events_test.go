@@ -15,7 +15,7 @@ import (
 
 // TestEventsOfViews validates real events, with every kind of value, against the daemon's AsyncAPI document.
 func TestEventsOfViews(t *testing.T) {
-	testplan.Subject(t, "clients")
+	testplan.Subject(t, "tools/clients")
 	d := deploy(t)
 	documents := map[string]int{"kinds": 4, "groups": 4, "views": 4}
 	config, consumers := filepath.Join(d.dir, "lanternist.yaml"), "events:\n  consumers:\n"

@@ -15,7 +15,7 @@ import (
 
 // TestFixtures runs the tests of docs/guides/testing.md and some more, with the installed packages and two workers.
 func TestFixtures(t *testing.T) {
-	testplan.Subject(t, "clients")
+	testplan.Subject(t, "tools/clients")
 	db := devstack.PostgresServer(t, servers.PostgresOptions{}).Database()
 	db.Exec("CREATE TABLE brands (id int PRIMARY KEY, name text); INSERT INTO brands VALUES (1, 'Brightly')")
 	t.Setenv("PATH", filepath.Dir(harness.Binary(t))+string(os.PathListSeparator)+os.Getenv("PATH"))

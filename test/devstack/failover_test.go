@@ -11,7 +11,7 @@ import (
 )
 
 func TestPatroni(t *testing.T) {
-	testplan.Subject(t, "tools")
+	testplan.Subject(t, "tools/support")
 	t.Parallel()
 	ctx := t.Context()
 	p := Patroni(t, PatroniOptions{Version: "15"})

@@ -17,7 +17,7 @@ import (
 )
 
 func TestNothingIsLeftOfAPrivateStack(t *testing.T) {
-	testplan.Subject(t, "tools")
+	testplan.Subject(t, "tools/support")
 	needServices(t)
 	t.Parallel()
 	for name, scene := range map[string]struct {
@@ -160,7 +160,7 @@ func TestHeldByAnotherTest(t *testing.T) {
 }
 
 func TestRunsOfGoTest(t *testing.T) {
-	testplan.Subject(t, "tools")
+	testplan.Subject(t, "tools/support")
 	needServices(t)
 	t.Parallel()
 	dir := t.TempDir()

@@ -218,7 +218,7 @@ func TestElasticsearchIndicesAreDeleted(t *testing.T) {
 }
 
 func TestElasticsearchKeepsPortAndDataOverAKill(t *testing.T) {
-	testplan.Subject(t, "tools")
+	testplan.Subject(t, "tools/support")
 	t.Parallel()
 	stack := devstack.PrivateStack(t, servers.Options{Elasticsearch: &servers.ElasticsearchOptions{Heap: "256m"}})
 	url := stack.Elasticsearch()
@@ -362,7 +362,7 @@ func TestPausedServerDoesNotAnswer(t *testing.T) {
 }
 
 func TestRedisGroups(t *testing.T) {
-	testplan.Subject(t, "tools")
+	testplan.Subject(t, "tools/support")
 	t.Parallel()
 	for name, start := range map[string]func(testing.TB) *redisstack.Group{"sentinel": redisstack.Sentinel, "cluster": redisstack.Cluster} {
 		t.Run(name, func(t *testing.T) {

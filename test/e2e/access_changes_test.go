@@ -63,7 +63,7 @@ func ruledBy(field, claim string, shape projectShape) string {
 }
 
 func TestRuleWaitsForItsDefinition(t *testing.T) {
-	testplan.Subject(t, "access")
+	testplan.Subject(t, "views/access")
 	t.Parallel()
 	c := projectMember()
 	in := installForClaimants(t, projectsSchema, "public.*", c)
@@ -92,7 +92,7 @@ func TestRuleWaitsForItsDefinition(t *testing.T) {
 }
 
 func TestRollbackKeepsFixOfAccess(t *testing.T) {
-	testplan.Subject(t, "access")
+	testplan.Subject(t, "views/access")
 	t.Parallel()
 	c := projectMember()
 	in := installForClaimants(t, projectsSchema, "public.*", c)
@@ -122,7 +122,7 @@ func TestRollbackKeepsFixOfAccess(t *testing.T) {
 }
 
 func TestStaleViewRefusesEndUsers(t *testing.T) {
-	testplan.Subject(t, "access")
+	testplan.Subject(t, "views/access")
 	t.Parallel()
 	c, staff := projectMember(), &claimant{key: access.NewKey(), claims: map[string]any{"role": 1}}
 	in := installForClaimants(t, projectsSchema, "public.*", c, staff)
@@ -169,7 +169,7 @@ func tenantCaller(schema string) *claimant {
 }
 
 func TestRenamedTenantIsNotServed(t *testing.T) {
-	testplan.Subject(t, "access")
+	testplan.Subject(t, "views/access")
 	t.Parallel()
 	other, heir := tenantCaller("tenant_1"), tenantCaller("tenant_2")
 	in := installForClaimants(t, createTenant(1)+";"+createTenant(2), `"tenant_*.orders"`, other, heir)
@@ -204,7 +204,7 @@ func TestRenamedTenantIsNotServed(t *testing.T) {
 
 // TestClusterAccessChanges reads through a follower, which answers from the sinks.
 func TestClusterAccessChanges(t *testing.T) {
-	testplan.Subject(t, "access")
+	testplan.Subject(t, "views/access")
 	t.Parallel()
 	member, other := projectMember(), tenantCaller("tenant_1")
 	c := installCluster(t, clusterOptions{

@@ -12,7 +12,7 @@ import (
 
 // TestGuestWithADamagedRole reads by all routes as a guest whose role is absent or has another type.
 func TestGuestWithADamagedRole(t *testing.T) {
-	testplan.Subject(t, "access")
+	testplan.Subject(t, "views/access")
 	t.Parallel()
 	const view = `view: project
 from: projects

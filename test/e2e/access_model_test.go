@@ -29,7 +29,7 @@ import (
 //
 // Each step runs twice, or repeatedly for LANTERNIST_ACCESS_FOR. LANTERNIST_SEED repeats the steps.
 func TestAccessModel(t *testing.T) {
-	testplan.Subject(t, "access")
+	testplan.Subject(t, "views/access")
 	t.Parallel()
 	length, err := time.ParseDuration(cmp.Or(os.Getenv("LANTERNIST_ACCESS_FOR"), "0s"))
 	check(t, err)

@@ -100,7 +100,7 @@ func TestRedesignUnderTraffic(t *testing.T) {
 }
 
 func TestRedesignAfterARestart(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	c := newSailor()
 	in, d := startCrews(t, c)
@@ -118,7 +118,7 @@ func TestRedesignAfterARestart(t *testing.T) {
 }
 
 func TestRedesignInACluster(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	t.Parallel()
 	user := newSailor()
 	c := startCrewCluster(t, user, "chore")
@@ -134,7 +134,7 @@ func TestRedesignInACluster(t *testing.T) {
 
 // The migration comes first, and nothing was prepared. End users keep their last claims until the switch.
 func TestRedesignAfterItsMigration(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	c := newSailor()
 	in, d := startCrews(t, c)
@@ -150,7 +150,7 @@ func TestRedesignAfterItsMigration(t *testing.T) {
 
 // The migration comes first. The last claims hold for access.max_staleness, and never for a newer token.
 func TestClaimsOfDroppedTable(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	c, saved := newSailor(), filepath.Join(t.TempDir(), "before.json")
 	in, d := startCrews(t, c)
@@ -186,7 +186,7 @@ func TestPausedViewBlocksNoOther(t *testing.T) {
 
 // A view whose values compare by other rules is not current while its corrected generation is refused.
 func TestRefusedCorrectionPauses(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	f := startFollowing(t, "follow", `CREATE EXTENSION citext; CREATE DOMAIN nick AS citext;
 		CREATE TABLE people (id int PRIMARY KEY, name text); INSERT INTO people VALUES (1, 'a'), (2, 'A')`,
@@ -233,7 +233,7 @@ func TestApplyChangesExclusions(t *testing.T) {
 }
 
 func TestClusterAppliesExclusions(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	t.Parallel()
 	user, secret := newSailor(), rand.Text()
 	c := startCrewCluster(t, user, "chore")

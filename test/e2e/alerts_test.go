@@ -68,7 +68,7 @@ func TestAlertRulesAreComplete(t *testing.T) {
 // TestAlertsFire records a daemon's metrics before a fault, during it, and after its repair. The rule must fire in the
 // second phase only.
 func TestAlertsFire(t *testing.T) {
-	testplan.Subject(t, "commands")
+	testplan.Subject(t, "tools/commands")
 	requirePromtool(t)
 	t.Parallel()
 	var running sync.WaitGroup // the faults mostly wait, so together they count as one parallel test
@@ -103,7 +103,7 @@ func testAlertRule(t *testing.T, rule alertRule) {
 // TestNoAlertInHealthyDemo records a small demo for five seconds. With LANTERNIST_ALERTS_FOR=10m it records the full
 // demo for ten minutes. With --once, the demo has awkward data, and leaves stuck instances on purpose.
 func TestNoAlertInHealthyDemo(t *testing.T) {
-	testplan.Subject(t, "commands")
+	testplan.Subject(t, "tools/commands")
 	requirePromtool(t)
 	for once, expected := range map[string]string{"--once=false": "", "--once": "LanternistProcessStuck"} {
 		t.Run(once, func(t *testing.T) {

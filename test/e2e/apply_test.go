@@ -42,7 +42,7 @@ func changedShop(view string) string {
 // removes a view and its table. The projectors of the other views must continue undisturbed, and readers of the changed
 // view must get only correct answers.
 func TestApply(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	in := installShop(t, options{}, small)
 	in.database.Exec(reviews)

@@ -111,7 +111,7 @@ func (f *jobFlow) reaches(consumer string, first, last int64) (got []int64) {
 
 // TestApplyConsumers adds, changes and removes a relay and a queue under traffic. Another relay must not notice it.
 func TestApplyConsumers(t *testing.T) {
-	testplan.Subject(t, "relays")
+	testplan.Subject(t, "events/relays")
 	t.Parallel()
 	f := &jobFlow{t: t, got: map[string][]int64{}}
 	hooks := httptest.NewServer(f)

@@ -23,7 +23,7 @@ events: {consumers: %[4]s}
 
 // TestDaemonAppliesItsOwnFile covers what depends on the daemon's file and environment, not on those of the command.
 func TestDaemonAppliesItsOwnFile(t *testing.T) {
-	testplan.Subject(t, "commands")
+	testplan.Subject(t, "tools/commands")
 	t.Parallel()
 	in, _ := installQueue(t, "{queue: {}}", "")
 	own, other := in.file, filepath.Join(in.dir, "other.yaml")
@@ -81,7 +81,7 @@ func TestDaemonAppliesItsOwnFile(t *testing.T) {
 
 // TestAppliedQueueOutlastsFailover adds a queue to a daemon, which then opens everything again for a new primary.
 func TestAppliedQueueOutlastsFailover(t *testing.T) {
-	testplan.Subject(t, "commands")
+	testplan.Subject(t, "tools/commands")
 	t.Parallel()
 	primary := devstack.PostgresServer(t, servers.PostgresOptions{Version: "17"})
 	w := &smallInstallation{installation: install(t, options{search: "unused", cache: "unused", database: primary.Database()})}

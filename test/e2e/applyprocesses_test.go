@@ -122,7 +122,7 @@ func (j *jobs) reported(process string) (job int64, report string) {
 // Under traffic, apply adds the first processes, changes one with its table and its service, and adds and removes
 // another. Every job is booked once and reported once, with its letters in order.
 func TestApplyChangesProcesses(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	t.Parallel()
 	j := &jobs{sagas: installSagas(t, devstack.Postgres(t)), reports: map[string][]string{}}
 	partner := httptest.NewServer(j)

@@ -131,7 +131,7 @@ func TestReleaseRenamesAColumnOfARule(t *testing.T) {
 }
 
 func TestClusterReleaseRenamesAColumnOfARule(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	t.Parallel()
 	testRuleRelease(t, false)
 }
@@ -177,7 +177,7 @@ func testRuleRelease(t *testing.T, alone bool) {
 }
 
 func TestFailedRuleMakesDeadLetters(t *testing.T) {
-	testplan.Subject(t, "relays")
+	testplan.Subject(t, "events/relays")
 	t.Parallel()
 	r := startRuleRelease(t, true)
 	n := r.nodes[0]
@@ -196,7 +196,7 @@ func TestFailedRuleMakesDeadLetters(t *testing.T) {
 }
 
 func TestApplyOutboxesAndContracts(t *testing.T) {
-	testplan.Subject(t, "relays")
+	testplan.Subject(t, "events/relays")
 	t.Parallel()
 	r := startRuleRelease(t, true)
 	n := r.nodes[0]
@@ -221,7 +221,7 @@ func TestApplyOutboxesAndContracts(t *testing.T) {
 }
 
 func TestProcessMissesNoEventOfARule(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	t.Parallel()
 	r := startRuleRelease(t, true)
 	n := r.nodes[0]

@@ -229,7 +229,7 @@ const withArchive = "archive: {url: file://data/archive, file_size: 1MiB}\n"
 // TestAsOf keeps SQL copies of the shop at several moments, under traffic. Later, when the journal has dropped most
 // events of that time, it builds views as of these moments. All documents must be those of the copies.
 func TestAsOf(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	in := installShop(t, options{more: withArchive, journal: "{dir: data/journal, retention: {size: 1MiB}}"}, small)
 	in.only("order_summary", "customer_profile")
@@ -512,7 +512,7 @@ func (in *installation) flip(c storedCheckpoint, chosen func(sum string) bool) (
 // storing a copy of the mirror. The next start must show no half of it, leave nothing behind, and be able to do it
 // again.
 func TestFaultKilledWhileMakingThePast(t *testing.T) {
-	testplan.Subject(t, "faults-process")
+	testplan.Subject(t, "faults/kills")
 	t.Parallel()
 	faults.Cause(t, faults.Fault{
 		ID: "asof-killed", Area: "Archive", Fault: "The daemon is killed at steps of making and of removing a view as of a moment, and of storing a copy of the mirror",

@@ -15,7 +15,7 @@ import (
 // TestAnswersDuringBuild delays the build of a view by a Redis that does not answer. Meanwhile the daemon must answer
 // status, acknowledge a changed table and accept a second apply. Then the build must end.
 func TestAnswersDuringBuild(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	space := redisstack.Keys(t)
 	redis, toCache := faultproxy.ForURL(t, space.URL())

@@ -118,7 +118,7 @@ func TestCheckNamesEverythingAtOnce(t *testing.T) {
 }
 
 func TestCheckNamesAWrongPassword(t *testing.T) {
-	testplan.Subject(t, "commands")
+	testplan.Subject(t, "tools/commands")
 	t.Parallel()
 	database := devstack.Postgres(t)
 	database.Exec(shopLikeSchema)
@@ -138,7 +138,7 @@ func TestCheckNamesAWrongPassword(t *testing.T) {
 }
 
 func TestCheckOfARightConfiguration(t *testing.T) {
-	testplan.Subject(t, "commands")
+	testplan.Subject(t, "tools/commands")
 	t.Parallel()
 	in := installShop(t, options{}, small)
 	if code, problems := in.check(); code != 0 || len(problems) != 0 {

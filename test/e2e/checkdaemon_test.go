@@ -11,7 +11,7 @@ import (
 // Commands beside a running daemon find nothing wrong with it. They need only the environment variables that they use,
 // and do not use the daemon of another deployment.
 func TestCommandsBesideADaemon(t *testing.T) {
-	testplan.Subject(t, "commands")
+	testplan.Subject(t, "tools/commands")
 	t.Parallel()
 	w := newWard(t, options{})
 	w.begin()

@@ -290,7 +290,7 @@ func TestClaimsOfTenants(t *testing.T) {
 
 // TestClusterClaims runs one of the two views on the follower, reads through both nodes, and kills the leader.
 func TestClusterClaims(t *testing.T) {
-	testplan.Subject(t, "access")
+	testplan.Subject(t, "views/access")
 	t.Parallel()
 	for _, placed := range []string{"chore", "sailor"} {
 		t.Run(placed, func(t *testing.T) {

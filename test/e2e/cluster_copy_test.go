@@ -15,7 +15,7 @@ import (
 
 // A node is started on a copy of source and state, with the role, the settings and the sinks of production.
 func TestNodeOnACopy(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	t.Parallel()
 	c := installBooks(t, clusterOptions{})
 	a, b := c.nodes[0], c.nodes[1]

@@ -22,32 +22,32 @@ const (
 )
 
 func TestFaultClusterIdle(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-idle")
+	testplan.Subject(t, "cluster/idle")
 	causeClusterFaults(t, "idle")
 }
 
 func TestFaultClusterBusy(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-busy")
+	testplan.Subject(t, "cluster/busy")
 	causeClusterFaults(t, "busy")
 }
 
 func TestFaultClusterLargeTransaction(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-transaction")
+	testplan.Subject(t, "cluster/transaction")
 	causeClusterFaults(t, "large-transaction")
 }
 
 func TestFaultClusterFirstLoad(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-load")
+	testplan.Subject(t, "cluster/load")
 	causeClusterFaults(t, "first-load")
 }
 
 func TestFaultClusterRebuild(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-rebuild")
+	testplan.Subject(t, "cluster/rebuild")
 	causeClusterFaults(t, "rebuild")
 }
 
 func TestFaultClusterPromotion(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-promotion")
+	testplan.Subject(t, "cluster/promotion")
 	causeClusterFaults(t, "promotion")
 }
 
@@ -136,17 +136,17 @@ var notInID = regexp.MustCompile(`[^a-z0-9]+`)
 
 // Only the ingest writes the journal, so only its points are tested on both backends.
 func TestFaultClusterPointsOfIngest(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-points")
+	testplan.Subject(t, "cluster/points")
 	stopAtPoints(t, "postgres-ingest", "jetstream-ingest")
 }
 
 func TestFaultClusterPointsInPostgres(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-points")
+	testplan.Subject(t, "cluster/points")
 	stopAtPoints(t, "postgres-process", "postgres-postgres")
 }
 
 func TestFaultClusterPointsOfOtherSinks(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-sinks")
+	testplan.Subject(t, "cluster/sinks")
 	stopAtPoints(t, "postgres-cache", "postgres-search")
 }
 
@@ -172,7 +172,7 @@ func stopAtPoints(t *testing.T, names ...string) {
 // TestFaultClusterHungLeader makes the ingest of a leader hang. While that loads a table, no other node is ready.
 // It is not parallel: the old leader exits if its ingest still hangs 15 s after it has stepped down.
 func TestFaultClusterHungLeader(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-changes")
+	testplan.Subject(t, "cluster/changes")
 	loading := firstLoad()
 	r := heavyDrill(t, inPostgres, loading)
 	for _, s := range []situation{underTraffic, loading} {
@@ -186,7 +186,7 @@ func TestFaultClusterHungLeader(t *testing.T) {
 // TestFaultClusterCutInsideAWrite leaves a transaction of the leader open in the Postgres sink, which is in the source's
 // server. The other node must load the new table to become ready, and its snapshot waits for that transaction.
 func TestFaultClusterCutInsideAWrite(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-changes")
+	testplan.Subject(t, "cluster/changes")
 	loading := firstLoad()
 	r := heavyDrill(t, inPostgres, loading)
 	r.try(loading.name, "cluster-cut-inside-write", clusterFault{
@@ -209,7 +209,7 @@ func TestFaultClusterCutInsideAWrite(t *testing.T) {
 
 // TestFaultClusterFirstStart kills the leader while it loads the tables of a new deployment.
 func TestFaultClusterFirstStart(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-changes")
+	testplan.Subject(t, "cluster/changes")
 	t.Parallel()
 	for _, backend := range []string{inPostgres, onJetStream} {
 		t.Run(backend, func(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 // TestClusterWithMistakes starts a follower with the leader's address, and then with another database as its sink. It
 // then restarts all nodes with other settings, so that none leads.
 func TestClusterWithMistakes(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	t.Parallel()
 	c := installBooks(t, clusterOptions{})
 	a, b := c.nodes[0], c.nodes[1]
@@ -49,7 +49,7 @@ func TestClusterWithMistakes(t *testing.T) {
 // TestClusterRestored restores the state from a backup, as the manual describes. While a mirror is newer than the backup,
 // accept-gap must not replace the restored journal.
 func TestClusterRestored(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	t.Parallel()
 	c := installBooks(t, clusterOptions{
 		ownState: true, settings: []string{exitAtGap}, tables: []string{"public.jobs"}, more: "events: {consumers: {work: {types: {jobs.created: }, queue: {key: data.after.owner}}}}\n",

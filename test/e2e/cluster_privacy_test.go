@@ -258,7 +258,7 @@ func (c peopleCluster) eraseWithLetters(id int) {
 }
 
 func TestClusterErasure(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	t.Parallel()
 	c := installPeople(t, inPostgres)
 	c.start()
@@ -267,7 +267,7 @@ func TestClusterErasure(t *testing.T) {
 
 // The deployment begins as a single daemon. On JetStream, its keys are then in a folder.
 func TestFaultClusterErasure(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-changes")
+	testplan.Subject(t, "cluster/changes")
 	t.Parallel()
 	for _, backend := range []string{inPostgres, onJetStream} {
 		t.Run(backend, func(t *testing.T) {

@@ -97,7 +97,7 @@ var clusterSettings = regexp.MustCompile(`(?m)^(journal|cluster):.*\n`)
 // TestFaultClusterFromRelease runs the last release with folders. Its deployment then becomes a cluster, whose first
 // node is killed.
 func TestFaultClusterFromRelease(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-upgrades")
+	testplan.Subject(t, "cluster/versions")
 	faults.Cause(t, faults.Fault{
 		ID: "cluster-from-release", Area: "Process",
 		Fault:   "A deployment of release " + lastRelease + " becomes a cluster, and its first node is killed",

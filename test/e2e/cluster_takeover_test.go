@@ -29,7 +29,7 @@ func happens(condition func() bool) bool {
 // TestReplacedLeaderStopsItsRelay cuts a leader off from the state while its relay repeats an event. A webhook has no
 // fence, so only the lease keeps that event from arriving after the later ones of the new leader.
 func TestReplacedLeaderStopsItsRelay(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-changes")
+	testplan.Subject(t, "cluster/changes")
 	t.Parallel()
 	var requests [2]atomic.Int64 // by node
 	var refused atomic.Int64     // the node whose requests fail
@@ -67,7 +67,7 @@ func TestReplacedLeaderStopsItsRelay(t *testing.T) {
 
 // TestNodeWithOutdatedProcessDoesNotLead kills the leader while the other node has an earlier definition of a process.
 func TestNodeWithOutdatedProcessDoesNotLead(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-changes")
+	testplan.Subject(t, "cluster/changes")
 	t.Parallel()
 	c := installJobs(t, clusterOptions{})
 	a, b := c.nodes[0], c.nodes[1]
@@ -96,7 +96,7 @@ func TestNodeWithOutdatedProcessDoesNotLead(t *testing.T) {
 // TestFollowerLoadsRewrittenTable changes all ids of a table without an event. The table has no key meanwhile, so the
 // leader loads it again. The follower then takes over, and composes documents from its own mirror.
 func TestFollowerLoadsRewrittenTable(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-changes")
+	testplan.Subject(t, "cluster/changes")
 	t.Parallel()
 	c := installBooks(t, clusterOptions{settings: []string{evolve}})
 	c.start()

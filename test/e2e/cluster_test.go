@@ -18,7 +18,7 @@ import (
 // TestCluster causes each kind of fault once in two nodes under traffic, and then runs all checks. causeClusterFaults
 // has all combinations.
 func TestCluster(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	t.Parallel()
 	r := newDrill(t, clusterOptions{ownState: true})
 	for _, f := range slices.Concat([]clusterFault{leaderKilled, leaderReplaced}, cuts, []clusterFault{stateRestarted, clockChanged}) {
@@ -37,7 +37,7 @@ func TestCluster(t *testing.T) {
 
 // TestClusterOnJetStream replaces a leader that stands still, and lets it continue.
 func TestClusterOnJetStream(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	t.Parallel()
 	r := newDrill(t, clusterOptions{backend: onJetStream})
 	r.cause(leaderReplaced, underTraffic)
@@ -58,7 +58,7 @@ func (in *installation) eventIDs() (ids []string) {
 
 // TestDiskLostWithStateInPostgres deletes all data of a single daemon whose journal is in Postgres.
 func TestDiskLostWithStateInPostgres(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	t.Parallel()
 	c := installBooks(t, clusterOptions{
 		alone: true, tables: []string{"public.jobs"},
@@ -100,7 +100,7 @@ func TestDiskLostWithStateInPostgres(t *testing.T) {
 // TestClusterWithOutdatedFiles lets a node without a table and a view take over. It then runs only a node without the
 // queue and the process. Neither may delete anything.
 func TestClusterWithOutdatedFiles(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	t.Parallel()
 	c := installJobs(t, clusterOptions{})
 	a, b := c.nodes[0], c.nodes[1]

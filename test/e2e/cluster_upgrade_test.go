@@ -60,7 +60,7 @@ func upgradeDrill(t *testing.T) *drill {
 
 // TestFaultClusterUpgrade upgrades the followers and then the leader.
 func TestFaultClusterUpgrade(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-upgrades")
+	testplan.Subject(t, "cluster/versions")
 	faults.Cause(t, faults.Fault{
 		ID: "cluster-upgrade", Area: "Process", Answer: clusterAnswer,
 		Fault: "The nodes are restarted with a later version, one at a time", Promise: "No view is built again. " + clusterPromise,
@@ -80,7 +80,7 @@ func TestFaultClusterUpgrade(t *testing.T) {
 // TestFaultClusterUpgradeRebuilds upgrades to a version that must build all views again. Each version leads while the
 // other one is running.
 func TestFaultClusterUpgradeRebuilds(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-upgrades")
+	testplan.Subject(t, "cluster/versions")
 	faults.Cause(t, faults.Fault{
 		ID: "cluster-upgrade-rebuilds", Area: "Process", Answer: clusterAnswer,
 		Fault:   "The nodes are restarted with a later version that compiles the views differently",

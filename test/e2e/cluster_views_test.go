@@ -74,7 +74,7 @@ func TestClusterViews(t *testing.T) {
 
 // TestFaultClusterViews causes the rarer changes of a view that runs on a follower.
 func TestFaultClusterViews(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-changes")
+	testplan.Subject(t, "cluster/changes")
 	faults.Cause(t, faults.Fault{
 		ID: "cluster-views-change", Area: "Process",
 		Fault:   "A view changes while it runs on a follower",
@@ -149,7 +149,7 @@ func TestFaultClusterViews(t *testing.T) {
 
 // TestFaultClusterSettings changes the settings of a cluster in each of the three ways.
 func TestFaultClusterSettings(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-changes")
+	testplan.Subject(t, "cluster/changes")
 	faults.Cause(t, faults.Fault{
 		ID: "cluster-settings-change", Area: "Process",
 		Fault:   "The nodes of a cluster get other settings",

@@ -25,7 +25,7 @@ func (in *installation) parked(projector string) (n int) {
 
 // A relay, a queue and a process wait at a rename. The relay late still has changes from before it when it is corrected.
 func TestConsumersWaitAtARename(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	f := &jobFlow{t: t, got: map[string][]int64{}}
 	var up atomic.Bool

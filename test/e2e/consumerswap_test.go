@@ -71,7 +71,7 @@ func (j *filteredJobs) allGet(ids ...int64) {
 
 // Each change is selected by the column that the file meant when it was applied.
 func TestConsumersAtASwapOfNames(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	const release = `INSERT INTO jobs VALUES (1, 9, 1), (2, 1, 9);
 		ALTER TABLE jobs RENAME size TO x; ALTER TABLE jobs RENAME weight TO size; ALTER TABLE jobs RENAME x TO weight;
@@ -119,7 +119,7 @@ func TestConsumersAtASwapOfNames(t *testing.T) {
 
 // No check of the catalog sees the name under which the first rows are written.
 func TestConsumersReadChangesBetweenTwoRenames(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	const renames = `ALTER TABLE jobs RENAME size TO x; INSERT INTO jobs VALUES (1, 9, 1), (2, 1, 9); ALTER TABLE jobs RENAME x TO `
 	t.Run("in one transaction", func(t *testing.T) {

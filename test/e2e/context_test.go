@@ -60,7 +60,7 @@ type eventContext struct {
 
 // Each writer uses its name as correlation id and as tenant. Each reader must show the context of all its events.
 func TestContextOfWritersAndReaders(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	t.Parallel()
 	var mu sync.Mutex
 	var relayed, pulled []eventContext
@@ -197,7 +197,7 @@ func TestContextOfWritersAndReaders(t *testing.T) {
 
 // An erasure of the start event's subject would not reach the instance's stream.
 func TestProcessCopiesNoPersonalMetadata(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	t.Parallel()
 	s := installContext(t, "", `privacy: {keys: {key: "${MASTER_KEY}"}, subjects: {user: {lanternist.events: {id: stream, prefix: user-, columns: [metadata]}}}}`)
 	s.environment = append(s.environment, "MASTER_KEY="+base64.StdEncoding.EncodeToString([]byte("a key that is only for this test")))
@@ -210,7 +210,7 @@ func TestProcessCopiesNoPersonalMetadata(t *testing.T) {
 }
 
 func TestContextIsOmittedWithoutItsRight(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	t.Parallel()
 	s := installContext(t, "", "")
 	role := s.slot + "_app"

@@ -25,7 +25,7 @@ import (
 //
 // It starts rounds for 15 seconds, at full size for a minute, or for LANTERNIST_RELAYS_FOR.
 func TestCopiesEqualTables(t *testing.T) {
-	testplan.Subject(t, "relays")
+	testplan.Subject(t, "events/relays")
 	t.Parallel()
 	length := cmp.Or(os.Getenv("LANTERNIST_RELAYS_FOR"), testplan.Size("15s", "1m"))
 	rounds, events := runRounds(t, length, func(t *testing.T, seed uint64) int {

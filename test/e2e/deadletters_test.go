@@ -51,7 +51,7 @@ func (a *alarms) want(t *testing.T, want ...string) {
 // Elasticsearch never accepts an id of more than 512 bytes. Such documents become dead letters and raise an alarm. A
 // redrive fails, a kill loses none of them, a change of the row resolves one, and the others are discarded.
 func TestFaultDocumentRefusedByElasticsearch(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	fault := faults.Cause(t, faults.Fault{
 		ID: "document-refused-by-elasticsearch", Area: "Sinks", Fault: "Elasticsearch refuses some documents for ever, while Redis takes them, and the daemon is killed meanwhile",
 		Promise: "they are parked once, the others and Redis are up to date, an alarm is sent once; a redrive leaves what is still refused; a changed row resolves its letter",

@@ -14,7 +14,7 @@ import (
 
 // TestFaultDemoCluster kills the leader of a demo with the command that the demo prints. Its comparison must succeed.
 func TestFaultDemoCluster(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-changes")
+	testplan.Subject(t, "cluster/changes")
 	faults.Cause(t, faults.Fault{
 		ID: "cluster-demo-leader-killed", Area: "Process",
 		Fault:   "The leader of the demo is killed",

@@ -13,7 +13,7 @@ import (
 
 // A demo removes the files of a killed one. If it is interrupted before its comparison, it does not report success.
 func TestDemoEndsEarly(t *testing.T) {
-	testplan.Subject(t, "commands")
+	testplan.Subject(t, "tools/commands")
 	start := func() *harness.Daemon {
 		return startDemo(t, "--once", "--for=1h", "--listen", harness.Address(t), "--customers=50", "--products=50", "--orders=50", "--rate=5")
 	}

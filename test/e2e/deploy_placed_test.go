@@ -10,7 +10,7 @@ import (
 
 // A follower keeps a view for some seconds after a rollback. An apply in that time must undo it, too.
 func TestApplyUndoesRollbackOnFollower(t *testing.T) {
-	testplan.Subject(t, "deployments")
+	testplan.Subject(t, "migrations/deployments")
 	t.Parallel()
 	c := startCrewCluster(t, newSailor(), "chore")
 	a, b := c.nodes[0], c.nodes[1]

@@ -12,7 +12,7 @@ import (
 
 // Until a report has ended, end users get the old release, and no 503. The report gets all its rows.
 func TestReportDelaysTheWholeSwitch(t *testing.T) {
-	testplan.Subject(t, "deployments")
+	testplan.Subject(t, "migrations/deployments")
 	t.Parallel()
 	for blocker, begin := range map[string]string{
 		"has a lock on":  "BEGIN; SELECT FROM lanternist_views.chore",

@@ -17,7 +17,7 @@ func swapCrews(table string) string {
 
 // Neither table's new ids take effect before the apply, in either order, and also if no file changes.
 func TestIDsAreRewrittenDuringPreparation(t *testing.T) {
-	testplan.Subject(t, "deployments")
+	testplan.Subject(t, "migrations/deployments")
 	t.Parallel()
 	views := map[string]string{"berths": "sailor", "chores": "chore"}
 	for _, tables := range [][]string{{"berths", "chores"}, {"chores", "berths"}} {
@@ -56,7 +56,7 @@ func TestIDsAreRewrittenDuringPreparation(t *testing.T) {
 
 // A rewrite that changes no value does not pause a view until the apply.
 func TestWiderTypeDuringPreparation(t *testing.T) {
-	testplan.Subject(t, "deployments")
+	testplan.Subject(t, "migrations/deployments")
 	t.Parallel()
 	c := newSailor()
 	in, d := startCrews(t, c)
@@ -71,7 +71,7 @@ func TestWiderTypeDuringPreparation(t *testing.T) {
 
 // Without a preparation, the small table of the claims is compared long before that of the documents.
 func TestIDsAreRewrittenInOneTransaction(t *testing.T) {
-	testplan.Subject(t, "deployments")
+	testplan.Subject(t, "migrations/deployments")
 	t.Parallel()
 	c := newSailor()
 	in, _ := startCrews(t, c)

@@ -31,7 +31,7 @@ import (
 //
 // The name of a run has its seed. LANTERNIST_SEED repeats the steps, but not their timing.
 func TestGeneratedDeployments(t *testing.T) {
-	testplan.Subject(t, "deployments")
+	testplan.Subject(t, "migrations/deployments")
 	t.Parallel()
 	first := testplan.Seed(t)
 	for seed := first; seed < first+testplan.Size[uint64](3, 10); seed++ {

@@ -50,7 +50,7 @@ func (in *installation) countRows(from string) (n int) {
 
 // LANTERNIST_READINGS sets the size of the table, to measure how long each migration takes.
 func TestMigrationsWriteOnlyWhatChanged(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	rows, err := strconv.Atoi(cmp.Or(os.Getenv("LANTERNIST_READINGS"), "2000"))
 	if err != nil {
@@ -84,7 +84,7 @@ func TestMigrationsWriteOnlyWhatChanged(t *testing.T) {
 }
 
 func TestKilledComparisonLosesNoDifference(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	in := installReadings(t, 1500)
 	path := harness.Binary(t)

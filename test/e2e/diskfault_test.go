@@ -43,17 +43,17 @@ func (f diskFaults) end(store string) {
 }
 
 func TestFaultJournalSyncFails(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	syncFails(t, "journal", "Journal")
 }
 
 func TestFaultMirrorSyncFails(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	syncFails(t, "mirror", "Mirror")
 }
 
 func TestFaultControlSyncFails(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	syncFails(t, "control", "Resources")
 }
 
@@ -90,7 +90,7 @@ func syncFails(t *testing.T, store, area string) {
 }
 
 func TestFaultSlowDisk(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	result := faults.Cause(t, faults.Fault{
 		ID: "disk-slow", Area: "Resources",
 		Fault:   "Every fsync of journal, mirror and control store takes 200 ms.",

@@ -114,7 +114,7 @@ func (in *installation) waitingDisk() string {
 }
 
 func TestFaultJournalDiskFull(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	diskFull(t, faults.Fault{
 		ID: "disk-full-journal", Area: "Resources",
 		Fault: "The journal's disk is full.",
@@ -122,7 +122,7 @@ func TestFaultJournalDiskFull(t *testing.T) {
 }
 
 func TestFaultMirrorDiskFull(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	diskFull(t, faults.Fault{
 		ID: "disk-full-mirror", Area: "Resources",
 		Fault: "The mirror's disk is full.",
@@ -227,7 +227,7 @@ func (in *installation) acknowledgedIsDurable() {
 // TestFaultStoppedWhileTheDiskIsFull stops a daemon that waits for a full disk. Then it stops the next one, which
 // cannot even open its stores.
 func TestFaultStoppedWhileTheDiskIsFull(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	result := faults.Cause(t, faults.Fault{
 		ID: "stopped-while-disk-full", Area: "Resources",
 		Fault: "The daemon is told to stop while the mirror's disk is full, and once more while it is starting on the full disk.",
@@ -286,7 +286,7 @@ func (d *daemon) stopStuck(store string) {
 // TestFaultControlDiskFull starts the daemon on a full disk of the control store and stops it. Then it frees the space
 // while the next one waits.
 func TestFaultControlDiskFull(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	result := faults.Cause(t, faults.Fault{
 		ID: "disk-full-control", Area: "Resources",
 		Fault: "The disk of the control store (positions, dead letters, table definitions) is full when the daemon starts.",
@@ -328,7 +328,7 @@ func TestFaultControlDiskFull(t *testing.T) {
 }
 
 func TestStartNamesTheFullDisk(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	t.Parallel()
 	db := devstack.Postgres(t)
 	in := installMemos(t, db, db.URL(), "")

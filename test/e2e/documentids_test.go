@@ -10,7 +10,7 @@ import (
 )
 
 func TestEveryIDHasARoute(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	s := installShares(t)
 	s.start().ready()

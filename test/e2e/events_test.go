@@ -29,7 +29,7 @@ type exported struct {
 // Events are exported in order, with and without a daemon, and can be followed. With --json, long commands also print
 // their progress as JSON. The audit index has the same events, and an erasure reaches it.
 func TestEventsAreExportedAndFollowed(t *testing.T) {
-	testplan.Subject(t, "relays")
+	testplan.Subject(t, "events/relays")
 	t.Parallel()
 	in := installShop(t, options{more: `events: {audit: {}, contracts: {dir: events}, rules: [events/rules.yaml]}
 privacy: {keys: {dir: keys, key: "${PRIVACY_KEY}"}, subjects: {customer: {public.customers: {id: id, columns: [email]}}}}

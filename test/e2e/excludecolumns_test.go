@@ -19,7 +19,7 @@ func filesWith(t *testing.T, dir, text string) []string {
 
 // A captured column is excluded, renamed while the daemon is stopped, and captured again.
 func TestExcludeColumns(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	w := newWard(t, options{})
 	before, after := rand.Text(), rand.Text()

@@ -11,7 +11,7 @@ import (
 
 // The daemon adds tables under their own names, which must not count as naming them in source.tables.
 func TestExcludeColumnsOfACopy(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	secret := rand.Text()
 	in := install(t, options{tables: []string{"public.*"}, views: map[string][]byte{"u": []byte("view: u\nfrom: u\nfields: {id: , n: }\ncache: {}\n")}})

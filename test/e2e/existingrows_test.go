@@ -149,7 +149,7 @@ func changeGoods(ctx context.Context, conn *pgx.Conn, random *rand.Rand, rows in
 // TestExistingRowsKilled begins a relay with the rows of a table that is still to be loaded and keeps changing. The
 // daemon is killed twice. LANTERNIST_EXISTING_ROWS sets the number of rows.
 func TestExistingRowsKilled(t *testing.T) {
-	testplan.Subject(t, "relays")
+	testplan.Subject(t, "events/relays")
 	t.Parallel()
 	rows, err := strconv.Atoi(cmp.Or(os.Getenv("LANTERNIST_EXISTING_ROWS"), "6000"))
 	if err != nil || rows < 6000 {
@@ -273,7 +273,7 @@ func TestExistingRowsOnRequest(t *testing.T) {
 
 // TestExistingRowErasedInADeadLetter redrives a rejected row after its erasure.
 func TestExistingRowErasedInADeadLetter(t *testing.T) {
-	testplan.Subject(t, "relays")
+	testplan.Subject(t, "events/relays")
 	t.Parallel()
 	accepted := make(chan string, 16)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {

@@ -11,22 +11,22 @@ import (
 )
 
 func TestFaultAloneDaemon(t *testing.T) {
-	testplan.Subject(t, "faults-storms")
+	testplan.Subject(t, "faults/storms")
 	causeInTurn(t, usesDaemon)
 }
 
 func TestFaultAloneSource(t *testing.T) {
-	testplan.Subject(t, "faults-storms")
+	testplan.Subject(t, "faults/storms")
 	causeInTurn(t, usesSource)
 }
 
 func TestFaultAloneSearch(t *testing.T) {
-	testplan.Subject(t, "faults-storms-sinks")
+	testplan.Subject(t, "faults/storms-sinks")
 	causeInTurn(t, usesSearch)
 }
 
 func TestFaultAloneCache(t *testing.T) {
-	testplan.Subject(t, "faults-storms-sinks")
+	testplan.Subject(t, "faults/storms-sinks")
 	causeInTurn(t, usesCache)
 }
 

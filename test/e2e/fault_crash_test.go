@@ -72,7 +72,7 @@ func crashes() []crash {
 // TestFaultCrash ends the daemon at each place on the path of a change, under traffic. After each it compares source,
 // journal and sinks.
 func TestFaultCrash(t *testing.T) {
-	testplan.Subject(t, "faults-process")
+	testplan.Subject(t, "faults/crashes")
 	t.Parallel()
 	in := installShop(t, options{batch: "16KiB"}, small)
 	path := harness.Binary(t)

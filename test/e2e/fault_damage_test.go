@@ -171,7 +171,7 @@ func worked(t *testing.T, more ...string) *pausable {
 }
 
 func TestFaultJournalTornTail(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "journal-torn-tail", Area: "Journal",
@@ -201,7 +201,7 @@ func TestFaultJournalTornTail(t *testing.T) {
 }
 
 func TestFaultJournalBitFlipped(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "journal-bit-flipped", Area: "Journal",
@@ -238,7 +238,7 @@ func TestFaultJournalBitFlipped(t *testing.T) {
 }
 
 func TestFaultJournalTruncated(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "journal-truncated", Area: "Journal",
@@ -256,7 +256,7 @@ func TestFaultJournalTruncated(t *testing.T) {
 }
 
 func TestFaultJournalFileMissing(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "journal-file-missing", Area: "Journal",
@@ -276,7 +276,7 @@ func TestFaultJournalFileMissing(t *testing.T) {
 }
 
 func TestFaultMirrorTableDamaged(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "mirror-table-damaged", Area: "Mirror",
@@ -311,7 +311,7 @@ func (s *pausable) rebuiltAfterDamage(d *daemon, result *faults.Result) *daemon 
 }
 
 func TestFaultArchiveFileDamaged(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "archive-file-damaged", Area: "Archive",
@@ -351,7 +351,7 @@ func TestFaultArchiveFileDamaged(t *testing.T) {
 }
 
 func TestFaultSinkCheckpointDamaged(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "sink-checkpoint-damaged", Area: "Sinks",

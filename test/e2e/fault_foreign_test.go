@@ -23,7 +23,7 @@ const (
 // TestFaultForeignTraffic writes heavily to tables that are not captured, while nothing writes to captured ones. The
 // slot must follow, and a reader's token must be answered.
 func TestFaultForeignTraffic(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "quiet-tables-foreign-traffic", Area: "Source",

@@ -190,7 +190,7 @@ func largeRowPasses(t *testing.T, o options, fault faults.Fault) {
 }
 
 func TestFaultLargeRow(t *testing.T) {
-	testplan.Subject(t, "faults-memory")
+	testplan.Subject(t, "faults/large-rows")
 	largeRowPasses(t, options{}, faults.Fault{
 		ID: "row-of-60-mib", Area: "Source",
 		Fault: "A row of 60 MiB is written, changed without its large value, changed in full, and deleted; the daemon is killed in between",
@@ -201,7 +201,7 @@ func TestFaultLargeRow(t *testing.T) {
 }
 
 func TestFaultLargeRowJetStream(t *testing.T) {
-	testplan.Subject(t, "faults-memory")
+	testplan.Subject(t, "faults/large-rows")
 	largeRowPasses(t, options{nats: natstest.Start(t, 1<<20).URL()}, faults.Fault{
 		ID: "row-of-60-mib-jetstream", Area: "Journal",
 		Fault:   "A row of 60 MiB comes while the journal is on a NATS server that takes messages of 1 MiB",

@@ -185,7 +185,7 @@ func (in *installation) compareSensors() {
 }
 
 func TestFaultTransactionOfTwoMillionRows(t *testing.T) {
-	testplan.Subject(t, "faults-large")
+	testplan.Subject(t, "faults/large")
 	result := faults.Cause(t, faults.Fault{
 		ID: "transaction-two-million-rows", Area: "Source",
 		Fault:   "One transaction writes 2,000,000 rows while two views in both sinks follow.",
@@ -216,7 +216,7 @@ func TestFaultTransactionOfTwoMillionRows(t *testing.T) {
 }
 
 func TestFaultKilledInsideALargeTransaction(t *testing.T) {
-	testplan.Subject(t, "faults-large-killed")
+	testplan.Subject(t, "faults/large-killed")
 	result := faults.Cause(t, faults.Fault{
 		ID: "killed-inside-large-transaction", Area: "Source",
 		Fault:   "The daemon is killed twice while it journals one transaction of 2,000,000 rows.",

@@ -20,7 +20,7 @@ import (
 // TestFaultLateOldWrite pauses a daemon that has a write to send, and replaces it. Meanwhile the document is deleted
 // and its shard restarts, so Elasticsearch no longer remembers the deletion. Then the first daemon continues.
 func TestFaultLateOldWrite(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "late-old-write", Area: "Sinks",

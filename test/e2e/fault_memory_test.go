@@ -84,7 +84,7 @@ func (in *installation) fillWide(from, rows, rowBytes int) {
 
 // TestFaultMemory makes much data wait for the sinks, and measures the daemon's memory.
 func TestFaultMemory(t *testing.T) {
-	testplan.Subject(t, "faults-memory")
+	testplan.Subject(t, "faults/memory")
 	const answer = "nothing: bound it with `projectors.memory` and `mirror.cache`; `lanternist status` shows who waits for memory"
 	for _, c := range []struct {
 		faults.Fault

@@ -29,7 +29,7 @@ const (
 // TestFaultRandom causes a random fault every 7 to 20 seconds, and sometimes several at once. Meanwhile there is
 // traffic, and readers check each answer. It runs for 30 seconds, or for LANTERNIST_FAULTS_FOR.
 func TestFaultRandom(t *testing.T) {
-	testplan.Subject(t, "faults-storms")
+	testplan.Subject(t, "faults/storms")
 	long, err := time.ParseDuration(cmp.Or(os.Getenv(variableFaultsFor), "30s"))
 	if err != nil {
 		t.Fatalf("%s: %v", variableFaultsFor, err)

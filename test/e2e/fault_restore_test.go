@@ -29,7 +29,7 @@ import (
 // TestFaultSinksGoBack saves states of each sink under traffic, and puts them back in random order. Meanwhile it holds and
 // releases requests, rebuilds views, and suspends and replaces daemons.
 func TestFaultSinksGoBack(t *testing.T) {
-	testplan.Subject(t, "faults-restores")
+	testplan.Subject(t, "faults/restores")
 	result := faults.Cause(t, faults.Fault{
 		ID: "sinks-go-back", Area: "Sinks",
 		Fault:   "Elasticsearch, Redis and Postgres return to earlier states in random order, while requests are held and daemons are replaced",

@@ -27,7 +27,7 @@ const (
 
 // TestFaultElasticsearch causes faults of a cluster, from refused writes to one that does not answer.
 func TestFaultElasticsearch(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	t.Parallel()
 	stack := devstack.PrivateStack(t, servers.Options{Elasticsearch: &servers.ElasticsearchOptions{Settings: []string{"http.max_content_length=1mb"}}})
 	address, err := url.Parse(stack.Elasticsearch())
@@ -225,7 +225,7 @@ func refused(x *sinkTrial) (n int) {
 
 // TestFaultRedis causes faults of a Redis that keeps its data.
 func TestFaultRedis(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	t.Parallel()
 	stack := devstack.PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{}})
 	in := installShop(t, options{cache: stack.Redis()}, small)

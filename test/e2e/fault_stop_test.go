@@ -17,7 +17,7 @@ import (
 
 // TestFaultStop stops the daemon at unfavourable moments.
 func TestFaultStop(t *testing.T) {
-	testplan.Subject(t, "faults-process")
+	testplan.Subject(t, "faults/crashes")
 	t.Parallel()
 	const answer = "nothing: start it again; give the supervisor's stop timeout 60s"
 	server := devstack.PostgresServer(t, servers.PostgresOptions{})

@@ -172,7 +172,7 @@ func (d *daemon) releaseSlot(want func(slotHeld) bool) (said string, took time.D
 }
 
 func TestFaultSessionHoldsSlot(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	result := faults.Cause(t, faults.Fault{
 		ID: "session-holds-slot", Area: "Source",
 		Fault:   "A session that has written leaves its transaction open (idle in transaction), so that Postgres has to keep its log",
@@ -198,7 +198,7 @@ func TestFaultSessionHoldsSlot(t *testing.T) {
 }
 
 func TestFaultPreparedTransactionHoldsSlot(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	result := faults.Cause(t, faults.Fault{
 		ID: "prepared-transaction-holds-slot", Area: "Source",
 		Fault:   "A transaction was prepared (PREPARE TRANSACTION) and forgotten, so that Postgres has to keep its log",
@@ -220,7 +220,7 @@ func TestFaultPreparedTransactionHoldsSlot(t *testing.T) {
 }
 
 func TestFaultTransactionOpenAcrossRestarts(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	result := faults.Cause(t, faults.Fault{
 		ID: "transaction-open-across-restarts", Area: "Source",
 		Fault:   "A transaction stays open while the daemon is stopped and started three times and killed once, and many others commit",
@@ -269,7 +269,7 @@ func TestFaultTransactionOpenAcrossRestarts(t *testing.T) {
 }
 
 func TestFaultPreparedTransactions(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	result := faults.Cause(t, faults.Fault{
 		ID: "prepared-transactions", Area: "Source",
 		Fault:   "Transactions are prepared, and committed or rolled back much later, with the daemon killed in between",
@@ -306,7 +306,7 @@ func TestFaultPreparedTransactions(t *testing.T) {
 }
 
 func TestFaultSubtransactionsRolledBack(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	result := faults.Cause(t, faults.Fault{
 		ID: "subtransactions-rolled-back", Area: "Source",
 		Fault:   "Savepoints, nested ones and hundreds of exceptions in PL/pgSQL are rolled back inside of transactions that commit",

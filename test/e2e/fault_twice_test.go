@@ -19,7 +19,7 @@ import (
 
 // TestFaultDaemonStartedTwice starts a second daemon on the folders of a running one.
 func TestFaultDaemonStartedTwice(t *testing.T) {
-	testplan.Subject(t, "faults-process")
+	testplan.Subject(t, "faults/kills")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "daemon-started-twice", Area: "Process", Fault: "A second daemon is started on the same folders",
@@ -54,7 +54,7 @@ var pausedFor = testplan.Size(3*senderTimeout, time.Minute)
 // TestFaultPausedDaemonKeepsItsFolders pauses a daemon. No other daemon can use its folders meanwhile, and
 // it continues afterwards.
 func TestFaultPausedDaemonKeepsItsFolders(t *testing.T) {
-	testplan.Subject(t, "faults-process")
+	testplan.Subject(t, "faults/kills")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "daemon-paused-second-refused", Area: "Process",
@@ -105,7 +105,7 @@ func (d *daemon) signal(signal syscall.Signal) {
 // TestFaultPausedDaemonReplaced pauses a daemon whose journal is on a NATS server. A second one replaces it with the
 // folders of another machine, and then the first continues.
 func TestFaultPausedDaemonReplaced(t *testing.T) {
-	testplan.Subject(t, "faults-process")
+	testplan.Subject(t, "faults/kills")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "daemon-paused-replaced-resumed", Area: "Process",

@@ -114,7 +114,7 @@ func schemaFaults() []schemaFault {
 // compares all documents with SQL on the source. All tables belong to one deployment, and a change of one must not
 // disturb the others.
 func TestFaultSchemaChanges(t *testing.T) {
-	testplan.Subject(t, "faults-schema")
+	testplan.Subject(t, "faults/schema")
 	t.Parallel()
 	list := schemaFaults()
 	o := options{views: map[string][]byte{}}

@@ -84,7 +84,7 @@ func (c *crowd) leave() {
 }
 
 func TestFaultFewFiles(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	t.Parallel()
 	const most, places = 128, 16
 	result := faults.Cause(t, faults.Fault{

@@ -11,7 +11,7 @@ import (
 
 // A migration after the checks of a first start makes it fail when its slot exists.
 func TestFailedFirstStartNamesItsSlot(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	database := devstack.Postgres(t)
 	database.Exec("CREATE TABLE notes (id int PRIMARY KEY, rank int)")

@@ -23,7 +23,7 @@ func (in *installation) wantDocument(path string, status int, text string) answe
 }
 
 func TestFailedFoldMakesDeadLetters(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	t.Parallel()
 	s := installSagas(t, devstack.Postgres(t))
 	s.replace("events: {", "events: {folds: [folds/*.yaml], ")
@@ -52,7 +52,7 @@ func TestFailedFoldMakesDeadLetters(t *testing.T) {
 }
 
 func TestFailedFoldFailsTheDocumentsThatJoinIt(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	t.Parallel()
 	s := installSagas(t, devstack.Postgres(t))
 	keys := redisstack.Keys(t)

@@ -10,7 +10,7 @@ import (
 )
 
 func TestFoldRowOfThePast(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	t.Parallel()
 	const fold = `{fold: accounts, category: account, columns: {owner: text, balance: integer}, on: {
 		opened: {owner: data.owner, balance: "100"}, deposited: {balance: state.balance + data.amount}}}`

@@ -16,7 +16,7 @@ import (
 // Event streams are root and join of views. The views are compared with a copy of the source while events arrive, and
 // after their fold was changed by a restart and by apply.
 func TestFoldsAreTablesOfViews(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	t.Parallel()
 	database := devstack.Postgres(t)
 	conn := database.Conn(t.Context())

@@ -136,7 +136,7 @@ func testFollowMigrations(t *testing.T, stopped bool) {
 }
 
 func TestCorrectedNameAfterAWiderType(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	f := startFollowing(t, "follow", strings.Replace(followedTables, "name text", "name varchar(1)", 1), followedView, "public.*")
 	f.database.Exec("ALTER TABLE brands RENAME TO makers", "ALTER TABLE makers ALTER name TYPE varchar(9)", "UPDATE makers SET name = 'wider'")
@@ -149,7 +149,7 @@ func TestCorrectedNameAfterAWiderType(t *testing.T) {
 }
 
 func TestFailedAckNamesWhatStillBlocks(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	f := startFollowing(t, "evolve", followedTables, followedView, "public.*")
 	f.database.Exec("ALTER TABLE items ALTER a TYPE text, DROP b")
@@ -173,7 +173,7 @@ func startTenants(t *testing.T, mode string, count int) *following {
 const halfMadeTenant = "CREATE SCHEMA tenant_x; CREATE TABLE tenant_x.orders (id int PRIMARY KEY); INSERT INTO tenant_x.orders VALUES (1)"
 
 func TestWaitingTenants(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	f := startTenants(t, "evolve", 1)
 	f.restart(halfMadeTenant)
@@ -214,7 +214,7 @@ func (f *following) rowVersions() (text string) {
 
 // Adding, migrating and dropping a tenant fails no read of another, and writes none of its documents.
 func TestFollowTenants(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	count := testplan.Size(5, 200)
 	f := startTenants(t, "follow", count)
@@ -287,7 +287,7 @@ func (f *following) awaitDocuments(want int) {
 
 // A follower compiles the view with the leader's aliases, and the next leader continues with them.
 func TestFaultClusterFollowsMigrations(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-changes")
+	testplan.Subject(t, "cluster/changes")
 	t.Parallel()
 	faults.Cause(t, faults.Fault{
 		ID: "cluster-follows-migrations", Area: "Schema",

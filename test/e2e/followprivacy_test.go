@@ -8,7 +8,7 @@ import (
 )
 
 func TestPersonalDataFollowsRenames(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	f := startFollowing(t, "follow", "CREATE TABLE users (id int PRIMARY KEY, email text)",
 		"view: v\nfrom: users\nfields: {email: }\nsearch: {}\n", "public.users")

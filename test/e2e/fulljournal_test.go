@@ -16,14 +16,14 @@ import (
 // With Redis down and the journal full, a view in Postgres stays current and the slot advances, also after a restart.
 // When Redis returns, its view is repaired without a command.
 func TestFailedSinkDoesNotHoldTheJournal(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	t.Parallel()
 	fillJournalWithoutRedis(t, "5s", (*faultproxy.Proxy).Refuse)
 }
 
 // The same holds for a Redis that is frozen, before any of its requests has failed.
 func TestFrozenSinkDoesNotHoldTheJournal(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	t.Parallel()
 	fillJournalWithoutRedis(t, "10m", func(p *faultproxy.Proxy) error {
 		p.Hold(faultproxy.Both)

@@ -50,7 +50,7 @@ func TestDifferencesAreListed(t *testing.T) {
 //
 // It runs one round. At full size it starts rounds for a minute, or for LANTERNIST_ENGINES_FOR.
 func TestEnginesAgree(t *testing.T) {
-	testplan.Subject(t, "search")
+	testplan.Subject(t, "search/queries")
 	t.Parallel()
 	length := cmp.Or(os.Getenv("LANTERNIST_ENGINES_FOR"), testplan.Size("0s", "1m"))
 	rounds, requests := runRounds(t, length, func(t *testing.T, seed uint64) int {

@@ -13,7 +13,7 @@ import (
 
 // TestDocumentWas reads an order as it was before its customer was renamed, through the API and with commands.
 func TestDocumentWas(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	in := installShop(t, options{}, shop.Size{Customers: 9, Products: 5, Orders: 9})
 	in.only("order_summary")

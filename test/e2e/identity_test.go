@@ -281,7 +281,7 @@ const (
 )
 
 func TestFaultSlotDropped(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	gapCase{code: "slot-missing", Fault: faults.Fault{ID: "slot-dropped", Area: "Source",
 		Fault: "Somebody drops the replication slot while the daemon is stopped, and writes.", Promise: promiseGap, Answer: answerGap},
 		cause: func(w *smallInstallation) { w.database.Exec(`SELECT pg_drop_replication_slot('` + w.slot + `')`) },
@@ -289,7 +289,7 @@ func TestFaultSlotDropped(t *testing.T) {
 }
 
 func TestFaultSlotRecreated(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	gapCase{code: "slot-recreated", Fault: faults.Fault{ID: "slot-recreated", Area: "Source",
 		Fault: "Somebody drops the replication slot, writes, and creates one of the same name.", Promise: promiseGap, Answer: answerGap},
 		cause: func(w *smallInstallation) {
@@ -300,7 +300,7 @@ func TestFaultSlotRecreated(t *testing.T) {
 }
 
 func TestFaultSlotMovedByAnotherReader(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	gapCase{code: "slot-ahead", Fault: faults.Fault{ID: "slot-ahead", Area: "Source",
 		Fault: "Another reader takes changes from our slot, which is then ahead of the journal.", Promise: promiseGap, Answer: answerGap},
 		cause: func(w *smallInstallation) {
@@ -311,7 +311,7 @@ func TestFaultSlotMovedByAnotherReader(t *testing.T) {
 }
 
 func TestFaultPublicationRecreated(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	gapCase{code: "publication-recreated", Fault: faults.Fault{ID: "publication-recreated", Area: "Source",
 		Fault: "Somebody drops the publication, writes, and creates it again.", Promise: promiseGap, Answer: answerGap},
 		cause: func(w *smallInstallation) {
@@ -321,7 +321,7 @@ func TestFaultPublicationRecreated(t *testing.T) {
 }
 
 func TestFaultPublicationDropped(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	gapCase{code: "publication-missing", Fault: faults.Fault{ID: "publication-dropped", Area: "Source",
 		Fault: "Somebody drops the publication and writes.", Promise: promiseGap, Answer: answerGap},
 		cause: func(w *smallInstallation) { w.database.Exec(`DROP PUBLICATION ` + w.slot) },
@@ -329,7 +329,7 @@ func TestFaultPublicationDropped(t *testing.T) {
 }
 
 func TestFaultControlStoreDeleted(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	gapCase{code: "control-lost", Fault: faults.Fault{ID: "control-store-deleted", Area: "Journal",
 		Fault: "The control store's folder is deleted, journal and mirror are not.", Promise: promiseGap, Answer: "restore the folder, or " + answerGap},
 		cause: func(w *smallInstallation) { w.replace("control", "") },
@@ -337,7 +337,7 @@ func TestFaultControlStoreDeleted(t *testing.T) {
 }
 
 func TestFaultJournalDeleted(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	gapCase{code: "journal-lost", Fault: faults.Fault{ID: "journal-deleted", Area: "Journal",
 		Fault: "The journal's folder is deleted.", Promise: promiseGap, Answer: "restore the folder, or " + answerGap},
 		cause: func(w *smallInstallation) { w.replace("journal", "") },
@@ -345,7 +345,7 @@ func TestFaultJournalDeleted(t *testing.T) {
 }
 
 func TestFaultJournalRestoredFromAnOlderCopy(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	var old string
 	gapCase{code: "journal-older", Fault: faults.Fault{ID: "journal-older-copy", Area: "Journal",
 		Fault: "The journal's folder is restored from an older copy.", Promise: promiseGap, Answer: "restore the newer copy, or " + answerGap},
@@ -362,7 +362,7 @@ func TestFaultJournalRestoredFromAnOlderCopy(t *testing.T) {
 }
 
 func TestFaultJournalOfAnotherDeployment(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	gapCase{code: "journal-other", Fault: faults.Fault{ID: "journal-of-another", Area: "Journal",
 		Fault: "journal.dir is another deployment's.", Promise: promiseGap, Answer: "point journal.dir back, or " + answerGap},
 		cause: func(w *smallInstallation) {
@@ -376,7 +376,7 @@ func TestFaultJournalOfAnotherDeployment(t *testing.T) {
 
 // TestFaultWithJetStream tests the faults that differ if journal and control store are on a NATS server.
 func TestFaultWithJetStream(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	t.Parallel()
 	for _, c := range []struct {
 		gapCase

@@ -28,7 +28,7 @@ func (w *smallInstallation) heals(r *faults.Result) {
 }
 
 func TestFaultMirrorDeleted(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "mirror-deleted", Area: "Mirror", Fault: "The mirror's folder is deleted.",
 		Promise: "The daemon says so and loads all tables again; the journal goes on, and readers keep what there is until the views are built anew.",
@@ -44,7 +44,7 @@ func TestFaultMirrorDeleted(t *testing.T) {
 }
 
 func TestFaultMirrorRestoredFromAnOlderCopy(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "mirror-older-copy", Area: "Mirror", Fault: "The mirror's folder is restored from an older copy.",
 		Promise: "It catches up from the journal, across an accepted gap, too: there its tables are loaded again.",
@@ -91,7 +91,7 @@ func (w *smallInstallation) printedCommand(text, begins string) string {
 }
 
 func TestFaultMirrorOfAnotherDeployment(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "mirror-of-another", Area: "Mirror", Fault: "mirror.dir holds another deployment's mirror.",
 		Promise: "The daemon does not start, names both journals, and prints the command; the journal is not touched.",
@@ -135,7 +135,7 @@ func (w *smallInstallation) index() string {
 }
 
 func TestFaultIndexDeleted(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "index-deleted", Area: "Sinks", Fault: "Somebody deletes the live index.",
 		Promise: "The projector notices at its next write, at the latest after ten seconds, and builds the view anew by itself; a bulk never makes an index. Redis is not concerned.",
@@ -151,7 +151,7 @@ func TestFaultIndexDeleted(t *testing.T) {
 }
 
 func TestFaultIndexReplacedByAForeignOne(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "index-replaced", Area: "Sinks", Fault: "Somebody deletes the live index and creates one of the alias' name, as a client does that writes to it.",
 		Promise: "The projector stops, names the index, and prints the command; nothing is written into it, and nothing of it is deleted by us.",
@@ -170,7 +170,7 @@ func TestFaultIndexReplacedByAForeignOne(t *testing.T) {
 }
 
 func TestFaultAliasPointsElsewhere(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "alias-elsewhere", Area: "Sinks", Fault: "Somebody points the view's alias to an index of their own.",
 		Promise: "The projector stops, names the index, and prints the command; the other index is left alone.",
@@ -192,7 +192,7 @@ func TestFaultAliasPointsElsewhere(t *testing.T) {
 }
 
 func TestFaultAliasDeleted(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "alias-deleted", Area: "Sinks", Fault: "Somebody deletes the view's alias; the index stays.",
 		Promise: "Within ten seconds readers are sent to the same index again: nothing is built anew.",
@@ -255,7 +255,7 @@ func (w *smallInstallation) redis() *redis.Client {
 }
 
 func TestFaultRedisFlushed(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "redis-flushed", Area: "Sinks", Fault: "Somebody flushes Redis (here: deletes all keys of the prefix).",
 		Promise: "It is noticed at the next write or read, at the latest after ten seconds: reads with a token answer 503, not 404, until the view is filled again by itself.",
@@ -274,7 +274,7 @@ func TestFaultRedisFlushed(t *testing.T) {
 }
 
 func TestFaultRedisFailedOverToAnOlderCopy(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "redis-older-copy", Area: "Sinks", Fault: "Redis fails over to a copy that lacks the last writes.",
 		Promise: "It is noticed by the count of writes; the projector goes on from the checkpoint that the copy has, and writes what is missing again.",
@@ -312,7 +312,7 @@ func TestFaultRedisFailedOverToAnOlderCopy(t *testing.T) {
 }
 
 func TestFaultTwoDeploymentsUnderOnePrefix(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "two-deployments-one-prefix", Area: "Sinks",
 		Fault:   "A second deployment, with a database of its own, is started with the prefixes of the first.",

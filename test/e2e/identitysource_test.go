@@ -31,7 +31,7 @@ func (w *smallInstallation) sourceURL(database *devstack.Database, url string) {
 }
 
 func TestFaultSlotLostItsLog(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "slot-lost", Area: "Source",
 		Fault: "The daemon is stopped for so long that the server removes WAL that the slot needs (max_slot_wal_keep_size).", Promise: promiseGap, Answer: answerGap})
@@ -59,7 +59,7 @@ func TestFaultSlotLostItsLog(t *testing.T) {
 
 // TestFaultSlotMovedBackByACrash kills the server, so that the slot's position is again that of the last checkpoint.
 func TestFaultSlotMovedBackByACrash(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "slot-moved-back", Area: "Source",
 		Fault:   "The server crashes and comes back with the slot at an older position.",
@@ -127,7 +127,7 @@ func (w *smallInstallation) once() {
 }
 
 func TestFaultSourceReplaced(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "source-replaced", Area: "Source",
 		Fault: "source.url leads to another cluster, as after dump and restore or a major upgrade.", Promise: promiseGap, Answer: "point source.url back, or " + answerGap})
@@ -142,7 +142,7 @@ func TestFaultSourceReplaced(t *testing.T) {
 }
 
 func TestFaultDatabaseDroppedAndCreated(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "database-recreated", Area: "Source",
 		Fault: "The database is dropped, created under its old name, and filled from a dump, in the same cluster.", Promise: promiseGap, Answer: answerGap})
@@ -165,7 +165,7 @@ func TestFaultDatabaseDroppedAndCreated(t *testing.T) {
 }
 
 func TestFaultSourceRestoredFromAnOlderCopy(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	t.Parallel()
 	for _, c := range []struct {
 		code     string
@@ -205,7 +205,7 @@ func (w *smallInstallation) filler() {
 // TestFaultSourceRestoredAndWrittenTo restores the source and writes until its log is longer than the part that was
 // read before. Then only the data that it sends shows that its positions have another meaning.
 func TestFaultSourceRestoredAndWrittenTo(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	t.Parallel()
 	for name, c := range map[string]struct {
 		undone []string
@@ -261,7 +261,7 @@ func hosts(t *testing.T, a, b *devstack.Database) string {
 }
 
 func TestFaultPrimaryFailsAndAStandbyIsPromoted(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	t.Parallel()
 	for _, version := range []string{"17", "18"} {
 		t.Run(version, func(t *testing.T) {

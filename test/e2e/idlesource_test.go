@@ -45,7 +45,7 @@ func startIdle(t *testing.T, tables int, more string) (*daemon, *pgx.Conn) {
 }
 
 func TestIdleDaemonHoldsNothing(t *testing.T) {
-	testplan.Subject(t, "commands")
+	testplan.Subject(t, "tools/commands")
 	t.Parallel()
 	d, conn := startIdle(t, 20, "")
 	const mostSessions = 5

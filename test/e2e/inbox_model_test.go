@@ -19,7 +19,7 @@ import (
 //
 // A run lasts until it has covered each case. LANTERNIST_SEED repeats it.
 func TestInboxModel(t *testing.T) {
-	testplan.Subject(t, "access")
+	testplan.Subject(t, "views/access")
 	t.Parallel()
 	for name, c := range map[string]struct {
 		options
@@ -38,7 +38,7 @@ func TestInboxModel(t *testing.T) {
 
 // TestInboxModelInACluster is TestInboxModel for three nodes.
 func TestInboxModelInACluster(t *testing.T) {
-	testplan.Subject(t, "access")
+	testplan.Subject(t, "views/access")
 	t.Parallel()
 	c := modelOfInboxGuide(t, true).installCluster()
 	a, b := c.nodes[0], c.nodes[1]
@@ -55,7 +55,7 @@ func TestInboxModelInACluster(t *testing.T) {
 
 // TestInboxModelOnOtherReleases is TestInboxModel for the other search engines.
 func TestInboxModelOnOtherReleases(t *testing.T) {
-	testplan.Subject(t, "engines")
+	testplan.Subject(t, "search/engines")
 	for _, release := range []string{"elasticsearch-9", "opensearch-2", "opensearch-3"} {
 		t.Run(release, func(t *testing.T) {
 			stack := devstack.PrivateStack(t, servers.Options{Elasticsearch: &servers.ElasticsearchOptions{Release: release}})

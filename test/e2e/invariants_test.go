@@ -52,7 +52,7 @@ func TestKilledBeforeAcknowledge(t *testing.T) {
 // TestOldWriteAfterDelete pauses a daemon in the middle of a write. Another one replaces it and deletes the document.
 // Then the first one continues.
 func TestOldWriteAfterDelete(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	t.Parallel()
 	s := installShelves(t, nil)
 	paused := s.running()
@@ -147,7 +147,7 @@ func TestForeignTrafficAdvancesViews(t *testing.T) {
 
 // TestKilledAfterForeignTraffic kills the daemon when the slot is ahead of the journal.
 func TestKilledAfterForeignTraffic(t *testing.T) {
-	testplan.Subject(t, "source")
+	testplan.Subject(t, "source/capture")
 	t.Parallel()
 	s := installShelves(t, nil)
 	d := s.running()
@@ -164,7 +164,7 @@ func TestKilledAfterForeignTraffic(t *testing.T) {
 
 // TestRowsChangeDuringLoad changes and deletes rows after the snapshot that the load reads.
 func TestRowsChangeDuringLoad(t *testing.T) {
-	testplan.Subject(t, "source")
+	testplan.Subject(t, "source/capture")
 	t.Parallel()
 	var g *gate
 	s := installShelves(t, func(database *devstack.Database) string {
@@ -193,7 +193,7 @@ func TestRowsChangeDuringLoad(t *testing.T) {
 
 // TestRefusedDocumentIsParked changes a document so that Elasticsearch refuses it.
 func TestRefusedDocumentIsParked(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	t.Parallel()
 	s := installShelves(t, nil)
 	d := s.running()

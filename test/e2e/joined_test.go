@@ -33,7 +33,7 @@ func TestFaultUnchangedTOASTedColumn(t *testing.T) {
 }
 
 func TestJoinedChildDeleted(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	joined(t, "", `DELETE FROM items WHERE line_no = 2 AND order_id < 20`,
 		`DELETE FROM payments WHERE id % 3 = 0`,
 		`DELETE FROM items WHERE order_id = 25`,
@@ -53,7 +53,7 @@ func TestFaultOldParentNotSent(t *testing.T) {
 }
 
 func TestJoinedPrimaryKeyChanged(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	joined(t, "", `UPDATE orders SET id = id + 100 WHERE id <= 10`, // root: its children keep the old key
 		`UPDATE items SET order_id = order_id + 100 WHERE order_id <= 5`,
 		`UPDATE items SET line_no = 9 - line_no WHERE order_id = 12 AND line_no = 3`,
@@ -66,32 +66,32 @@ func TestJoinedPrimaryKeyChanged(t *testing.T) {
 }
 
 func TestJoinedLookupRowOfManyDocuments(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	documents := testplan.Size(2500, 10_000) // more than two pieces
 	joined(t, fmt.Sprintf(`INSERT INTO orders SELECT 1000 + i, 1, 'placed', '' FROM generate_series(1, %d) i`, documents),
 		`UPDATE customers SET name = 'Known to all' WHERE id = 1`)
 }
 
 func TestJoinedTruncateRoot(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	joined(t, "", `TRUNCATE orders`, `INSERT INTO orders SELECT i, 1 + i % 6, 'anew', large('anew' || i) FROM generate_series(5, 12) i`)
 }
 
 func TestJoinedTruncateChild(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	joined(t, "", `TRUNCATE items, serials`, `INSERT INTO items VALUES (3, 1, 4, 5, 6, ''), (4, 7, 1, 2, 3, large('x'))`,
 		`BEGIN; INSERT INTO payments VALUES (900, 3, 1, ''); TRUNCATE payments; INSERT INTO payments VALUES (901, 3, 2, 'kept'); COMMIT`)
 }
 
 func TestJoinedListOrderChanged(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	joined(t, "", `UPDATE items SET place = 100 - place WHERE order_id % 2 = 0`,
 		`UPDATE payments SET amount = 1000 - amount WHERE id < 30`,
 		`UPDATE tags SET label = 'a' || label WHERE id > 3`)
 }
 
 func TestJoinedLookupRenamedAfterTheRowsThatPointToIt(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	joined(t, "", `BEGIN;
 		INSERT INTO customers VALUES (50, 'First name', large('fifty'));
 		INSERT INTO orders VALUES (500, 50, 'placed', large('500')), (501, 2, 'placed', '');
@@ -105,7 +105,7 @@ func TestJoinedLookupRenamedAfterTheRowsThatPointToIt(t *testing.T) {
 }
 
 func TestJoinedLinkTableChanged(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	joined(t, "", `DELETE FROM order_tags WHERE order_id < 10 AND tag_id = 1`,
 		`INSERT INTO order_tags SELECT i, 6 FROM generate_series(1, 30) i ON CONFLICT DO NOTHING`,
 		`UPDATE order_tags SET tag_id = 2 WHERE tag_id = 3 AND NOT EXISTS (SELECT FROM order_tags o WHERE o.order_id = order_tags.order_id AND o.tag_id = 2)`,
@@ -114,7 +114,7 @@ func TestJoinedLinkTableChanged(t *testing.T) {
 }
 
 func TestJoinedGrandchildChanged(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	joined(t, "", `UPDATE serials SET code = code || 'x' WHERE id < 20`,
 		`DELETE FROM serials WHERE id BETWEEN 20 AND 30`,
 		`UPDATE serials SET order_id = order_id % 30 + 1 WHERE id BETWEEN 40 AND 50`, // to an item of another order

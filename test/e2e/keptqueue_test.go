@@ -9,7 +9,7 @@ import (
 )
 
 func TestOnlyAFlagDeletesMessages(t *testing.T) {
-	testplan.Subject(t, "relays")
+	testplan.Subject(t, "events/relays")
 	t.Parallel()
 	in, c := installQueue(t, "{}", "")
 	configure := func(consumers string) { in.write("lanternist.yaml", in.onlyConsumers("jobs", consumers, "")) }

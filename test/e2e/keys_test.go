@@ -170,7 +170,7 @@ func (in *installation) allTexts(paths ...string) string {
 
 // TestClusterKeys changes a rule and revokes a key while a follower has outdated files.
 func TestClusterKeys(t *testing.T) {
-	testplan.Subject(t, "access")
+	testplan.Subject(t, "views/access")
 	t.Parallel()
 	const token, first, second = "the-token-of-the-cluster", "GET /v1/views/shelf/1", "GET /v1/views/shelf/2"
 	reader, rotated := access.NewKey(), access.NewKey()

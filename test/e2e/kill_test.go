@@ -19,7 +19,7 @@ const (
 // TestFaultKilledAtRandomMoments kills the daemon at random moments under traffic: while it loads, while it
 // builds views, while it starts and while it follows.
 func TestFaultKilledAtRandomMoments(t *testing.T) {
-	testplan.Subject(t, "faults-process")
+	testplan.Subject(t, "faults/kills")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "daemon-killed-twenty-times", Area: "Process", Fault: "The daemon is killed twenty times under traffic: while it starts, loads, builds and follows",

@@ -22,7 +22,7 @@ postgres:
 )
 
 func TestOrdersFollowLabelsAndCollations(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	for _, mode := range []string{"evolve", "follow"} {
 		t.Run(mode, func(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 )
 
 func TestStopAndRestartGoesOnWhereItWas(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	in := installShop(t, options{}, small)
 	d := in.start()
@@ -181,7 +181,7 @@ func (in *installation) readWithTokens(view string, stop <-chan struct{}) error 
 }
 
 func TestRebuildUnderTraffic(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	in := installShop(t, options{}, small)
 	d := in.start()
@@ -244,7 +244,7 @@ func (d *daemon) readThroughout(stop <-chan struct{}) error {
 }
 
 func TestFaultSecondSignal(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	faults.Cause(t, faults.Fault{
 		ID: "second-signal", Area: "Process", Fault: "Somebody presses Ctrl-C twice",

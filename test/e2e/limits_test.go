@@ -118,7 +118,7 @@ func TestLimits(t *testing.T) {
 }
 
 func TestLargeLimits(t *testing.T) {
-	testplan.Subject(t, "limits")
+	testplan.Subject(t, "faults/limits")
 	for _, r := range limitRows() {
 		for _, p := range r.probes {
 			if p.setup != nil {

@@ -108,7 +108,7 @@ func (w *liveWorld) expire(q taskQuery) {
 
 // TestFirstRule adds rules to a view that is searched in Elasticsearch. Only the first rule causes a rebuild.
 func TestFirstRule(t *testing.T) {
-	testplan.Subject(t, "access")
+	testplan.Subject(t, "views/access")
 	t.Parallel()
 	users := newTaskUsers(t)
 	w := newLiveWorld(t, users, users.install(t, true, map[string][]byte{"task": fmt.Appendf(nil, taskView, "task", taskSinks)}))

@@ -14,7 +14,7 @@ import (
 
 // TestClusterLive reads as end users through both nodes, each of which holds one view. It then kills the follower.
 func TestClusterLive(t *testing.T) {
-	testplan.Subject(t, "access")
+	testplan.Subject(t, "views/access")
 	t.Parallel()
 	users, r := newTaskUsers(t), randomSource(t)
 	// Nodes need http.token to reach each other.

@@ -19,7 +19,7 @@ import (
 // Each step runs once, or repeatedly for LANTERNIST_LIVE_FOR. LANTERNIST_SEED repeats the steps and the sequence of
 // their transactions, but not their timing.
 func TestLiveModel(t *testing.T) {
-	testplan.Subject(t, "access")
+	testplan.Subject(t, "views/access")
 	t.Parallel()
 	length, err := time.ParseDuration(cmp.Or(os.Getenv("LANTERNIST_LIVE_FOR"), "0s"))
 	check(t, err)

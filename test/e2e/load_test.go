@@ -62,7 +62,7 @@ var loadRowsDefault = testplan.Size(30_000, 60_000)
 
 // TestFaultFirstLoadKilled loads tables while they are changed, and kills the daemon repeatedly.
 func TestFaultFirstLoadKilled(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	total := loadRowsDefault
 	if text := os.Getenv("LANTERNIST_E2E_LOAD_ROWS"); text != "" {
 		var err error

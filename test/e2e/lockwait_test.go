@@ -10,7 +10,7 @@ import (
 )
 
 func TestDaemonWaitsForTheLockOfACommand(t *testing.T) {
-	testplan.Subject(t, "commands")
+	testplan.Subject(t, "tools/commands")
 	t.Parallel()
 	f := startFollowing(t, "follow", "CREATE TABLE u (id int PRIMARY KEY)", "view: v\nfrom: u\nfields: {id: }\nsearch: {}\n", "public.u")
 	f.d.stop()

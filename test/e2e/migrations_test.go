@@ -36,7 +36,7 @@ import (
 //	REDUCE    the time in which a failed sequence is made shorter; 0s by default
 //	DIR       a folder for the SQL and the daemon's log of each failure; by default they are printed
 func TestMigrations(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	judgeMigrations(t, "testdata/migrations.txt", "all")
 }

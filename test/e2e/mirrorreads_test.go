@@ -139,7 +139,7 @@ func TestReadsFromTheMirror(t *testing.T) {
 // TestPositionsNeverGoBack lets clients pass their positions on, while the daemon is killed and generations are promoted.
 // One client always waits for the sink after an answer from the mirror.
 func TestPositionsNeverGoBack(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	s := newMirrorReads(t, mirrorSetup{})
 	d := s.running()
@@ -208,7 +208,7 @@ func TestPositionsNeverGoBack(t *testing.T) {
 
 // TestMirrorReadUsesLiveDefinition reads a view whose file has changed, and that was not rebuilt.
 func TestMirrorReadUsesLiveDefinition(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	s := newMirrorReads(t, mirrorSetup{})
 	s.running().stop()
@@ -222,7 +222,7 @@ func TestMirrorReadUsesLiveDefinition(t *testing.T) {
 
 // TestMirrorReadOfPausedView reads a change that was made after the view was paused.
 func TestMirrorReadOfPausedView(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	s := newMirrorReads(t, mirrorSetup{source: ", schema_change: halt"})
 	s.running()
@@ -235,7 +235,7 @@ func TestMirrorReadOfPausedView(t *testing.T) {
 
 // TestMirrorReadDuringLoad reads a view while one of its tables is read again, and the projector waits for its sink.
 func TestMirrorReadDuringLoad(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	var g *gate
 	var again atomic.Bool

@@ -12,7 +12,7 @@ import (
 // TestNATSAwayWhileIdle stops the journal's NATS server while only tables are written that are not captured. The daemon
 // and its periodic work must wait, and continue when the server is back.
 func TestNATSAwayWhileIdle(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	server := natstest.Start(t, 8<<20)
 	in := install(t, options{

@@ -47,7 +47,7 @@ func fillCatalogue(t *testing.T, source *devstack.Database, file string) (needs 
 
 // TestOneSettingServesEveryKindOfQuery counts the right first hits by words, by meaning and by both, with a real model.
 func TestOneSettingServesEveryKindOfQuery(t *testing.T) {
-	testplan.Subject(t, "search")
+	testplan.Subject(t, "search/queries")
 	t.Parallel()
 	model := devstack.Model(t)
 	for _, file := range testplan.Size([]string{"home.tsv"}, []string{"home.tsv", "trade.tsv"}) {

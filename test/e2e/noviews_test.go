@@ -12,7 +12,7 @@ import (
 
 // TestDeploymentWithoutViews runs a queue and a relay without a view or a sink, and then renames both.
 func TestDeploymentWithoutViews(t *testing.T) {
-	testplan.Subject(t, "relays")
+	testplan.Subject(t, "events/relays")
 	t.Parallel()
 	in, c := installQueue(t, "{queue: {}}", "")
 	away := harness.Address(t)

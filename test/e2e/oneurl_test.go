@@ -17,7 +17,7 @@ import (
 // TestOneURL gives every setting of a cluster the same URL. It has a standby as its first host, parameters of libpq,
 // and a user with a default role. Then the password changes, first on the server and later in the file.
 func TestOneURL(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	t.Parallel()
 	primary := devstack.PostgresServer(t, servers.PostgresOptions{})
 	db := primary.Database()

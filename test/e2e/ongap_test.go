@@ -174,7 +174,7 @@ func TestLostSlotIsRecovered(t *testing.T) {
 
 // A fast shutdown ends all sessions but the stream, which then waits for the reader.
 func TestStreamLeavesAFormerPrimary(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	primary := devstack.PostgresServer(t, servers.PostgresOptions{})
 	standby := primary.Standby(t)
@@ -192,7 +192,7 @@ func TestStreamLeavesAFormerPrimary(t *testing.T) {
 }
 
 func TestClusterWaitsAtAGap(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{settings: []string{"on_gap: wait"}})
 	devstack.Eventually(t, readyWithin, func() error { return c.follower().get("/readyz?for=takeover", &struct{}{}) })
@@ -222,7 +222,7 @@ func TestClusterWaitsAtAGap(t *testing.T) {
 }
 
 func TestStartWithoutTheSource(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{alone: true, settings: []string{"on_gap: wait"}})
 	c.nodes[0].stop()
@@ -248,7 +248,7 @@ func TestStartWithoutTheSource(t *testing.T) {
 }
 
 func TestKilledRecoveryLosesNothing(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{alone: true})
 	n := c.nodes[0]
@@ -272,7 +272,7 @@ func TestKilledRecoveryLosesNothing(t *testing.T) {
 
 // Without the old slot, only the sinks show that the folders are a backup.
 func TestBackupDoesNotRevertDocuments(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	w := newWard(t, options{})
 	source := proxyTo(t, w.database.URL())
@@ -309,7 +309,7 @@ func startOnServer(t *testing.T, o clusterOptions) (c gapCluster, primary, stand
 }
 
 func TestFailoverThatLosesCommits(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	c, primary, standby := startOnServer(t, clusterOptions{alone: true, backend: onJetStream})
 	at := c.position()
@@ -337,7 +337,7 @@ func TestFailoverThatLosesCommits(t *testing.T) {
 }
 
 func TestSwitchoverWithTheStateInTheSource(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	c, primary, standby := startOnServer(t, clusterOptions{})
 	check(t, primary.Stop(t.Context()))
@@ -349,7 +349,7 @@ func TestSwitchoverWithTheStateInTheSource(t *testing.T) {
 }
 
 func TestRecoveryLeavesAnotherDatabaseAlone(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{alone: true})
 	other := devstack.PostgresServer(t, servers.PostgresOptions{})
@@ -379,7 +379,7 @@ func TestRecoveryLeavesAnotherDatabaseAlone(t *testing.T) {
 }
 
 func TestFormerPrimaryIsNoRestore(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	former := devstack.PostgresServer(t, servers.PostgresOptions{})
 	database := former.Database()
@@ -412,7 +412,7 @@ func TestFormerPrimaryIsNoRestore(t *testing.T) {
 }
 
 func TestDroppedPublicationIsAnOutage(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{alone: true})
 	stop := c.keepReading()

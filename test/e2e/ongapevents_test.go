@@ -106,7 +106,7 @@ func (c gapCluster) awaitRecovery(number int) wire.Recovery {
 }
 
 func TestSagasAfterLostCommits(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	primary := devstack.PostgresServer(t, servers.PostgresOptions{})
 	standby := primary.Standby(t)
@@ -145,7 +145,7 @@ func TestSagasAfterLostCommits(t *testing.T) {
 }
 
 func TestGapWithoutOldRowsRepeatsEvents(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	for name, lose := range map[string]func(trips){
 		"lost mirror": func(c trips) {
@@ -179,7 +179,7 @@ func TestGapWithoutOldRowsRepeatsEvents(t *testing.T) {
 }
 
 func TestSagasOutlastTheSource(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	c := startTrips(t, nil, inPostgres)
 	n := c.nodes[0]
@@ -231,7 +231,7 @@ func TestSagasOutlastTheSource(t *testing.T) {
 }
 
 func TestRecoveryIsShownByEveryNode(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{})
 	devstack.Eventually(t, readyWithin, func() error { return c.follower().get("/readyz?for=takeover", &struct{}{}) })
@@ -251,7 +251,7 @@ func TestRecoveryIsShownByEveryNode(t *testing.T) {
 }
 
 func TestNewJournalDoesNotBlockAQueue(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	for _, onGap := range []string{"recover", "exit"} {
 		t.Run(onGap, func(t *testing.T) {

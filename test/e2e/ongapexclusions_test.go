@@ -24,7 +24,7 @@ func (r restorable) wantNoSecret() {
 }
 
 func TestExclusionOutlastsADump(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	r := startWithSecret(t)
 	r.restart("CREATE TABLE backup (LIKE items INCLUDING ALL); ALTER TABLE items RENAME secret TO legacy")
@@ -37,7 +37,7 @@ func TestExclusionOutlastsADump(t *testing.T) {
 }
 
 func TestExcludedColumnIsNotTakenForItsSuccessor(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	r := startWithSecret(t)
 	r.put("v", "view: v\nfrom: items\nfields: {name: , note: }\ncache: {}\n")

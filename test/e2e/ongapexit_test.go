@@ -10,7 +10,7 @@ import (
 )
 
 func TestAcceptedGapKeepsTheJournalWithExit(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	for _, backend := range []string{inPostgres, onJetStream} {
 		t.Run(backend, func(t *testing.T) {
@@ -40,7 +40,7 @@ func (c gapCluster) wantExit(why string) {
 }
 
 func TestExitOutlastsTheSourceButNotAGap(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{alone: true, ownState: true, settings: []string{exitAtGap}})
 	c.withoutSource(func() {
@@ -55,7 +55,7 @@ func TestExitOutlastsTheSourceButNotAGap(t *testing.T) {
 }
 
 func TestExitAtACopyOfTheState(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	for name, alone := range map[string]bool{"alone": true, "cluster": false} {
 		t.Run(name, func(t *testing.T) {

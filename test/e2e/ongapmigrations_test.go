@@ -53,7 +53,7 @@ func (r restorable) moveByDump(statements ...string) {
 }
 
 func TestLostColumnIsNotFollowed(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	for _, newTimeline := range []bool{true, false} {
 		t.Run(fmt.Sprint("newTimeline=", newTimeline), func(t *testing.T) {
@@ -76,7 +76,7 @@ func TestLostColumnIsNotFollowed(t *testing.T) {
 }
 
 func TestLostTableIsNotFollowed(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	r := startRestorable(t, "", "", []string{"public.items"})
 	r.d.stop()
@@ -110,7 +110,7 @@ func TestLostTableIsNotFollowed(t *testing.T) {
 }
 
 func TestRenamesOutlastADump(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	r := startRestorable(t, "CREATE TABLE ob (id int PRIMARY KEY, type text, aggregateid text, payload jsonb)",
 		"events: {outbox: {table: public.ob}}\n", []string{"public.items", "public.ob"})

@@ -9,7 +9,7 @@ import (
 )
 
 func TestKillWhileTheSlotIsCreated(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	server := devstack.PostgresServer(t, servers.PostgresOptions{}) // the open transaction would delay other tests
 	c := gapCluster{installBooks(t, clusterOptions{alone: true, database: server.Database()})}

@@ -7,7 +7,7 @@ import (
 )
 
 func TestCopyAtAnotherAddressNeedsConsent(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	c, _, staging := startOnServer(t, clusterOptions{alone: true, backend: onJetStream})
 	c.awaitRows(1, "pg_stat_replication WHERE application_name = 'walreceiver' AND flush_lsn >= '"+c.position()+"'")

@@ -25,7 +25,7 @@ func (in *installation) wantPage(origin string, allowed bool) {
 }
 
 func TestOriginsAndIssuersOfAChangedFile(t *testing.T) {
-	testplan.Subject(t, "access")
+	testplan.Subject(t, "views/access")
 	t.Parallel()
 	const page, pattern = "https://acme.app.example", `cors: ["https://*.app.example"], `
 	in := startInvoices(t)

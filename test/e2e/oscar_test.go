@@ -46,7 +46,7 @@ type oscarWrite struct {
 // TestDjangoOscar takes the first steps of a user beside a real application, whose schema we did not choose. It also
 // builds the application's search page on the API.
 func TestDjangoOscar(t *testing.T) {
-	testplan.Subject(t, "applications")
+	testplan.Subject(t, "migrations/oscar")
 	t.Parallel()
 	s := newOscarShop(t)
 	loaded, streamed := rand.Text(), rand.Text() // last names: as random as a hash, but captured

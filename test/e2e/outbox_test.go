@@ -11,7 +11,7 @@ import (
 // TestOutboxOfAnApplication captures a table with the default layout of Debezium's event router and additional columns.
 // This needs three lines of configuration.
 func TestOutboxOfAnApplication(t *testing.T) {
-	testplan.Subject(t, "relays")
+	testplan.Subject(t, "events/relays")
 	t.Parallel()
 	in := install(t, options{
 		tables: []string{"public.orders", "public.outbox"}, more: "snapshot: {workers: 1}\nevents:\n  outbox:\n    table: public.outbox\n",

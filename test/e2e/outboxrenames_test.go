@@ -20,7 +20,7 @@ func startWithOutbox(t *testing.T, mode string) *following {
 }
 
 func TestOutboxFollowsRenames(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	f := startWithOutbox(t, "follow")
 	wantEvents := func(want string) {
@@ -54,7 +54,7 @@ func TestOutboxFollowsRenames(t *testing.T) {
 }
 
 func TestOutboxChangesAreReported(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	f := startWithOutbox(t, "evolve")
 	f.database.Exec("ALTER TABLE ob RENAME payload TO body")
@@ -68,7 +68,7 @@ func TestOutboxChangesAreReported(t *testing.T) {
 }
 
 func TestReplacedOutboxMarksRepeatedEvents(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	f := startWithOutbox(t, "follow")
 	f.database.Exec(`CREATE TABLE copied (LIKE ob, day int, PRIMARY KEY (id, day)) PARTITION BY LIST (day);

@@ -12,7 +12,7 @@ import (
 
 // A rewrite does not end the past of a document. Moments between it and its differences are refused.
 func TestPastAcrossARewrite(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	const path = "/v1/views/reading/1:2025-12-31"
 	in := installReadings(t, 3)

@@ -8,7 +8,7 @@ import (
 )
 
 func TestAdviceForPausedViews(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	f := startFollowing(t, "follow", followedTables, followedView, "public.*")
 	f.database.Exec("ALTER TABLE brands REPLICA IDENTITY NOTHING")

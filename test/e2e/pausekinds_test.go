@@ -9,7 +9,7 @@ import (
 
 // The console offers its button by these fields.
 func TestSchemasSayWhatAnAckDoes(t *testing.T) {
-	testplan.Subject(t, "columns")
+	testplan.Subject(t, "source/columns")
 	t.Parallel()
 	c, n := installPosts(t, "schema_change: evolve")
 	for _, step := range [][2]string{{"ALTER title TYPE int USING length(title)", "suffices"}, {"RENAME title TO size", "helps"}} {

@@ -19,7 +19,7 @@ func startBeforeUpgrade(t *testing.T, o clusterOptions) (gapCluster, *devstack.S
 }
 
 func TestPreparedUpgradeKeepsSlotAndEvents(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	c, server := startBeforeUpgrade(t, clusterOptions{})
 	before := c.eventIDs()
@@ -49,7 +49,7 @@ func TestPreparedUpgradeKeepsSlotAndEvents(t *testing.T) {
 }
 
 func TestPreparedUpgradeSkipsNoChange(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	c, _ := startBeforeUpgrade(t, clusterOptions{alone: true})
 	n := c.nodes[0]

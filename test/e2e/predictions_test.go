@@ -22,7 +22,7 @@ import (
 // It has the variables of TestMigrations, except REDUCE and DIR; `make predictions` sets them. Each sequence runs with
 // each value of source.schema_change.
 func TestPredictions(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	counts := &predictionCounts{byOutcome: map[string]int{}}
 	t.Cleanup(func() { counts.report(t) })

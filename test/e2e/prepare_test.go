@@ -128,7 +128,7 @@ func TestPreparedRelease(t *testing.T) {
 
 // Only an apply of the old files cancels a preparation.
 func TestPreparationEnds(t *testing.T) {
-	testplan.Subject(t, "deployments")
+	testplan.Subject(t, "migrations/deployments")
 	t.Parallel()
 	c := newSailor()
 	in, d := startCrews(t, c)
@@ -167,7 +167,7 @@ func TestPreparationEnds(t *testing.T) {
 
 // The column of a claim is dropped, and a lost slot comes between the two commands.
 func TestPreparationOutlastsRecovery(t *testing.T) {
-	testplan.Subject(t, "deployments")
+	testplan.Subject(t, "migrations/deployments")
 	t.Parallel()
 	c, secret := newSailor(), rand.Text()
 	in, d := startCrews(t, c, "columns: used")
@@ -198,7 +198,7 @@ func TestPreparationOutlastsRecovery(t *testing.T) {
 }
 
 func TestPreparedReleaseInACluster(t *testing.T) {
-	testplan.Subject(t, "deployments")
+	testplan.Subject(t, "migrations/deployments")
 	t.Parallel()
 	user := newSailor()
 	c := startCrewCluster(t, user, "chore")
@@ -228,7 +228,7 @@ func TestPreparedReleaseInACluster(t *testing.T) {
 
 // A followed rename, and a field that is no claim, do not concern end users, however long the build takes.
 func TestChangesBesideClaims(t *testing.T) {
-	testplan.Subject(t, "deployments")
+	testplan.Subject(t, "migrations/deployments")
 	t.Parallel()
 	c := newSailor()
 	in, d := startCrews(t, c)
@@ -252,7 +252,7 @@ func TestChangesBesideClaims(t *testing.T) {
 
 // The columns of the ships take the names of those of the crews, so no file of a claim or a rule changes.
 func TestColumnsOfClaimsAreReplaced(t *testing.T) {
-	testplan.Subject(t, "deployments")
+	testplan.Subject(t, "migrations/deployments")
 	t.Parallel()
 	swap := func(table string) string {
 		return fmt.Sprintf("ALTER TABLE %s ADD ship bigint; UPDATE %[1]s SET ship = crew # 1; ALTER TABLE %[1]s RENAME crew TO legacy; ALTER TABLE %[1]s RENAME ship TO crew;", table)
@@ -294,7 +294,7 @@ func TestColumnsOfClaimsAreReplaced(t *testing.T) {
 
 // With another type, no document would match the filter that is in force.
 func TestTypeOfAFilteredFieldChangesDuringPreparation(t *testing.T) {
-	testplan.Subject(t, "deployments")
+	testplan.Subject(t, "migrations/deployments")
 	t.Parallel()
 	in, d := startCrews(t, newSailor())
 	d.stop()

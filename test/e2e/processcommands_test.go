@@ -18,7 +18,7 @@ import (
 
 // TestProcessCommands follows an operator through 60 orders. Order 4 is stuck, and 10, 30 and 50 are not paid.
 func TestProcessCommands(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	t.Parallel()
 	partners := &shop.Partners{LeaveOpen: true}
 	s := startProcessShop(t, partners, "60s")

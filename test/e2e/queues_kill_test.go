@@ -92,7 +92,7 @@ func (c *jobChecker) work(ctx context.Context, q *lanternist.Queue, random *rand
 
 // TestQueueKilled kills the daemon while four workers compete. LANTERNIST_QUEUE_KILLS sets how often.
 func TestQueueKilled(t *testing.T) {
-	testplan.Subject(t, "relays")
+	testplan.Subject(t, "events/relays")
 	t.Parallel()
 	const jobsPerKill = 400
 	random, kills := randomSource(t), testplan.Size(2, 4)

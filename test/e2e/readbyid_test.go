@@ -71,7 +71,7 @@ func TestFailedDocumentIsWithdrawnUntilItIsRight(t *testing.T) {
 }
 
 func TestConsumerGetsNoRemovalOfAWithdrawnDocument(t *testing.T) {
-	testplan.Subject(t, "documents")
+	testplan.Subject(t, "events/documents")
 	t.Parallel()
 	in, c := installQueue(t, `{view: job, queue: {}}`, "")
 	in.put("job", "view: job\nfrom: jobs\nfields: {each: {cel: 100 / row.owner}}\npostgres:\n")

@@ -30,7 +30,7 @@ INSERT INTO goods VALUES
 
 // TestRealModel searches by meaning with a real model behind llama.cpp, on Postgres and on Elasticsearch.
 func TestRealModel(t *testing.T) {
-	testplan.Subject(t, "search")
+	testplan.Subject(t, "search/queries")
 	t.Parallel()
 	model, sink := devstack.Model(t), devstack.Postgres(t, devstack.WithVectors())
 	sink.Exec("CREATE EXTENSION vector")

@@ -61,7 +61,7 @@ fields:
 // views, and clients read random documents. None may be missing or older than a token, and no request may fail. The
 // test prints the rate of the rebuild and that of bulk requests with the same documents.
 func TestRebuildAndRollbackWhileReadersWatch(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	articles, rate := testplan.Size(4000, 10_000), busyRate() // documents of each view
 	if text := os.Getenv("LANTERNIST_E2E_REBUILD_DOCUMENTS"); text != "" {

@@ -37,7 +37,7 @@ func pullUntilCreated(t *testing.T, q *lanternist.Queue) (got []string) {
 }
 
 func TestWhoGetsTheDifferencesOfAMigration(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	in, c := installQueue(t, "{queue: {}}", "")
 	in.write("lanternist.yaml", in.onlyConsumers("*",

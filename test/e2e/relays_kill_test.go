@@ -29,7 +29,7 @@ const (
 // TestRelaysKilled kills the daemon and the servers of its relays, and breaks connections in the middle of messages, in
 // random order while rows change. No target may miss an event or get the events of a row in another order.
 func TestRelaysKilled(t *testing.T) {
-	testplan.Subject(t, "relays")
+	testplan.Subject(t, "events/relays")
 	t.Parallel()
 	rounds := 1
 	if text := os.Getenv("LANTERNIST_E2E_RELAY_FAULTS"); text != "" {

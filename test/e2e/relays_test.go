@@ -59,7 +59,7 @@ func (r *receiver) has(texts ...string) (found []string) {
 // TestRelay sends selected events to a webhook, through an outage and a restart. A refused event holds back only its own
 // row, until it is redriven.
 func TestRelay(t *testing.T) {
-	testplan.Subject(t, "relays")
+	testplan.Subject(t, "events/relays")
 	t.Parallel()
 	var hook receiver
 	server := httptest.NewServer(&hook)

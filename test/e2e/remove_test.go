@@ -57,7 +57,7 @@ func TestRemove(t *testing.T) {
 // Without its folders, the configuration is enough to find the rest. A publication that Lanternist did not create is
 // kept.
 func TestRemoveWithoutFolders(t *testing.T) {
-	testplan.Subject(t, "commands")
+	testplan.Subject(t, "tools/commands")
 	t.Parallel()
 	w := newWard(t, options{})
 	w.database.Exec(fmt.Sprintf("CREATE PUBLICATION %s FOR TABLE parcels WITH (publish_via_partition_root)", w.slot))
@@ -78,7 +78,7 @@ func TestRemoveWithoutFolders(t *testing.T) {
 // No slot is created by a daemon that cannot use its port or has a wrong view, or by a rebuild before any daemon has
 // run.
 func TestNothingIsLeftWhereNothingRuns(t *testing.T) {
-	testplan.Subject(t, "commands")
+	testplan.Subject(t, "tools/commands")
 	t.Parallel()
 	w := newWard(t, options{})
 	listener, err := net.Listen("tcp", strings.TrimPrefix(w.base, "http://"))

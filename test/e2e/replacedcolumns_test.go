@@ -80,7 +80,7 @@ func (c *testCluster) changeJoins() map[string]int {
 
 // TestJoinColumnsAreReplaced replaces the columns of joins and groups while a leader and a follower run views.
 func TestJoinColumnsAreReplaced(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	c := installJoins(t, clusterOptions{section: "views: {team: b}", settings: []string{evolve}})
 	a, b := c.nodes[0], c.nodes[1]
@@ -122,7 +122,7 @@ func TestJoinColumnsAreReplaced(t *testing.T) {
 
 // TestJoinsAsOfAfterSwap makes a view as of a moment while it is paused, and again when it uses the other column.
 func TestJoinsAsOfAfterSwap(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	c := installJoins(t, clusterOptions{alone: true, more: withArchive, settings: []string{evolve}})
 	c.start()
@@ -151,7 +151,7 @@ func TestJoinsAsOfAfterSwap(t *testing.T) {
 
 // TestVerifyFindsDamagedIndex removes all index entries, so that the documents agree with the mirror's wrong answers.
 func TestVerifyFindsDamagedIndex(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	c := installJoins(t, clusterOptions{alone: true})
 	c.start()

@@ -90,7 +90,7 @@ var replacements = []replacement{
 // TestNamesOfTablesMeanOthers gives the names that views use to other tables, columns and types. It reads the views in
 // every way.
 func TestNamesOfTablesMeanOthers(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	o := options{tables: []string{"public.*"}, views: map[string][]byte{}}
 	var halted []string

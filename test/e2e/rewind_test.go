@@ -61,7 +61,7 @@ func backUpAndContinue(t *testing.T, o clusterOptions) (gapCluster, *devstack.Se
 }
 
 func TestRestoreTakesTheStateBack(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	for _, alone := range []bool{true, false} {
 		t.Run(fmt.Sprint("alone=", alone), func(t *testing.T) {
@@ -75,7 +75,7 @@ func TestRestoreTakesTheStateBack(t *testing.T) {
 }
 
 func TestKilledRewindWaitsForConsent(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	c, server, backup := backUpAndContinue(t, clusterOptions{alone: true, settings: []string{"on_gap: wait"}})
 	n := c.nodes[0]
@@ -112,7 +112,7 @@ func (c gapCluster) emptyTwin() (server *devstack.Server, address string) {
 }
 
 func TestJournalContinuesInARestoredDump(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	server := devstack.PostgresServer(t, servers.PostgresOptions{})
 	c := startGapCluster(t, clusterOptions{database: server.Database()})
@@ -142,7 +142,7 @@ func (c gapCluster) restoreOwnDump(server *devstack.Server) {
 }
 
 func TestEmptyDatabaseGetsNoState(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{})
 	right := c.database

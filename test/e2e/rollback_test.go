@@ -17,7 +17,7 @@ import (
 // TestRollbackUnderTraffic rolls back a rebuild, and then rolls forward again, with a restart in between. Meanwhile the
 // shop is changed and read.
 func TestRollbackUnderTraffic(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	in := installShop(t, options{}, small)
 	in.database.Exec("INSERT INTO orders (id, customer_id, status, note) SELECT " + watched + ", min(id), 'paid', '' FROM customers")
@@ -58,7 +58,7 @@ func TestRollbackUnderTraffic(t *testing.T) {
 
 // TestApplyAfterARollback rolls back to a view with a folded expression. The next apply warns that it undoes this.
 func TestApplyAfterARollback(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	view := func(more string) []byte {
 		return []byte("view: t\nfrom: t\ncache: {}\nfields:\n  big:\n    cel: >\n      row.id > 1\n        ? 1 : 0\n" + more)

@@ -7,7 +7,7 @@ import (
 )
 
 func TestRollbackSurvivesMigrations(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	for _, mode := range []string{"follow", "evolve"} {
 		t.Run(mode, func(t *testing.T) {

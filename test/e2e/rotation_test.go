@@ -14,7 +14,7 @@ import (
 
 // TestStoppedRelayGetsNewPassword changes a password at the broker, and in the file only after the relay has stopped.
 func TestStoppedRelayGetsNewPassword(t *testing.T) {
-	testplan.Subject(t, "relays")
+	testplan.Subject(t, "events/relays")
 	t.Parallel()
 	stack := devstack.PrivateStack(t, servers.Options{Redis: &servers.RedisOptions{Program: "redis-server"}})
 	address := strings.TrimPrefix(stack.Redis(), "redis://")

@@ -11,7 +11,7 @@ import (
 
 // TestRowFilterPausesViews filters a table's rows in the publication while the daemon runs.
 func TestRowFilterPausesViews(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	in := installStock(t, devstack.Postgres(t, devstack.Version("17")))
 	in.edit("tables: [", "schema_check: 1s, tables: [")

@@ -10,7 +10,7 @@ import (
 
 // TestRuleOnOneList has a rule that invoice 1 meets only through two different elements of a list.
 func TestRuleOnOneList(t *testing.T) {
-	testplan.Subject(t, "access")
+	testplan.Subject(t, "views/access")
 	t.Parallel()
 	const (
 		peers   = "peers: {many: public.invoices, on: {region: region}, fields: [id, tenant]}"

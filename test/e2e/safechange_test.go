@@ -11,7 +11,7 @@ import (
 
 // TestChangeThatLosesDocuments follows docs/views/changing-views.md: a changed view cannot compose most of its documents.
 func TestChangeThatLosesDocuments(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	const view = "view: product\nfrom: public.product\npostgres:\nfields:\n  title:\n"
 	in := installStock(t, devstack.Postgres(t))
@@ -60,7 +60,7 @@ func TestChangeThatLosesDocuments(t *testing.T) {
 
 // TestOpenReaderDoesNotFreezeAView keeps a transaction open on the SQL view while the view is changed.
 func TestOpenReaderDoesNotFreezeAView(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	in := installStock(t, devstack.Postgres(t))
 	d := in.start()

@@ -66,7 +66,7 @@ const sagaStates = "SELECT state FROM lanternist.instances ORDER BY stream"
 
 // A definition that would strand instances is refused by check, by apply and at the start, until it has moved.
 func TestSagaDefinitionChanges(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	t.Parallel()
 	s := installSagas(t, devstack.Postgres(t))
 	says := func(succeeds bool, want string, args ...string) {
@@ -118,7 +118,7 @@ func TestSagaDefinitionChanges(t *testing.T) {
 // Timers outlast SIGKILL, downtime and a failover. A payment made meanwhile wins over its deadline, also if the slot
 // was lost with the primary. Time passes by moving the timers back.
 func TestSagaTimersOutlastDowntimeAndFailover(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	t.Parallel()
 	primary := devstack.PostgresServer(t, servers.PostgresOptions{})
 	standby := primary.Standby(t)

@@ -40,7 +40,7 @@ func (s *sagas) drive(d *daemon, paths []processtest.Path, within time.Duration)
 // The daemon is killed before and after it stores decisions, and before and after it sends requests, again and again,
 // until all paths of both examples have ended. executor.TestEveryCrashPoint enumerates single crashes.
 func TestSagasSurviveKills(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	t.Parallel()
 	s, random := installSagas(t, devstack.Postgres(t)), randomSource(t)
 	places := []string{"decided", "advanced", "leased", "called"}
@@ -63,7 +63,7 @@ func TestSagasSurviveKills(t *testing.T) {
 // TestSagaKilledOnce kills the daemon at a fault point of the first saga. It removes the bookmarks of the two
 // processes, because the next daemon would repeat all inputs after them, and so hide a fault.
 func TestSagaKilledOnce(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	t.Parallel()
 	for _, place := range []string{"decided", "advanced", "leased"} {
 		t.Run(place, func(t *testing.T) {
@@ -95,7 +95,7 @@ func TestSagaKilledOnce(t *testing.T) {
 // TestIgnoredEventStaysIgnoredAfterCrash kills the daemon when an instance has ignored an approval and has then been
 // paid. Both events are delivered again, and the approval must not count now.
 func TestIgnoredEventStaysIgnoredAfterCrash(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	t.Parallel()
 	s := installSagas(t, devstack.Postgres(t))
 	s.write("processes/approval.yaml", []byte(`{process: approval, start: opened, key: data.order_id, columns: {paid: boolean}, states: {open: {on: {

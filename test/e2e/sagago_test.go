@@ -83,7 +83,7 @@ func (s *sagas) runInGo(p *decider.Process[goOrder]) (runner *decider.Runner[goO
 }
 
 func TestSagaInGo(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	t.Parallel()
 	s := installSagas(t, devstack.Postgres(t))
 	d := s.start()

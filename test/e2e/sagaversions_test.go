@@ -45,7 +45,7 @@ func (s *sagas) placeInVersion(version int, data string) {
 }
 
 func TestSagaCastsAndLabelsEvents(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	t.Parallel()
 	s := installBilling(t)
 	s.write("processes/billing.yaml", []byte(billingSaga))
@@ -72,7 +72,7 @@ func TestSagaCastsAndLabelsEvents(t *testing.T) {
 }
 
 func TestSagaInGoCastsAndLabelsEvents(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	t.Parallel()
 	s := installBilling(t)
 	d := s.start()

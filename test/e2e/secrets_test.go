@@ -151,7 +151,7 @@ data: {id: after.id, has_iban: has(after.iban), pay: after.salary}
 `
 
 func TestSecretsAndExcludedColumnsStayInTheSource(t *testing.T) {
-	testplan.Subject(t, "access")
+	testplan.Subject(t, "views/access")
 	t.Parallel()
 	seed := testplan.Seed(t)
 	s := &secretSite{random: rand.New(rand.NewPCG(seed, 0)), search: devstack.Elasticsearch(t), columns: []string{"salary", "api_key"}}

@@ -151,7 +151,7 @@ var shapes = []shape{
 
 // TestShapesEqualSQL asks for totals of the kinds that applications keep in materialized views.
 func TestShapesEqualSQL(t *testing.T) {
-	testplan.Subject(t, "search")
+	testplan.Subject(t, "search/queries")
 	t.Parallel()
 	for _, engine := range []string{"postgres", "elasticsearch"} {
 		t.Run(engine, func(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 
 // Two deployments have views of the same names under the same prefixes and in the same schema.
 func TestDocumentsOfAnotherDeployment(t *testing.T) {
-	testplan.Subject(t, "commands")
+	testplan.Subject(t, "tools/commands")
 	t.Parallel()
 	sections := map[string]string{"searched": "search", "cached": "cache", "tabled": "postgres"}
 	settings := map[string]string{"searched": "elasticsearch.prefix", "cached": "redis.prefix", "tabled": "postgres.schema"}

@@ -91,7 +91,7 @@ func (s *processShop) awaitCounts(want map[string]int) {
 // TestShopProcesses runs both processes beside the shop's traffic, while services fail 10% of the calls and do not
 // answer 2%. LANTERNIST_PROCESS_ORDERS sets the number of orders; three in four of them reach the second process.
 func TestShopProcesses(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	t.Parallel()
 	const waves, first = 4, 1_000_000 // the traffic pays no order with such an ID
 	orders, err := strconv.Atoi(cmp.Or(os.Getenv("LANTERNIST_PROCESS_ORDERS"), testplan.Size("80", "160")))

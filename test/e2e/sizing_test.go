@@ -26,14 +26,14 @@ import (
 
 // TestEstimates compares the sizes that check estimates with those after a load. LANTERNIST_SCALE multiplies the rows.
 func TestEstimates(t *testing.T) {
-	testplan.Subject(t, "applications")
+	testplan.Subject(t, "source/estimates")
 	t.Parallel()
 	compareEstimates(t, cmp.Or(os.Getenv("LANTERNIST_SCALE"), "1"), "postgres+cache", "search")
 }
 
 // TestEstimatesOfUsedColumns compares mirror and journal with source.columns: used.
 func TestEstimatesOfUsedColumns(t *testing.T) {
-	testplan.Subject(t, "applications")
+	testplan.Subject(t, "source/estimates")
 	t.Parallel()
 	db := devstack.Postgres(t)
 	db.Exec(`CREATE TABLE notes (id int PRIMARY KEY, title text, unused text);

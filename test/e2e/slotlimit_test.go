@@ -13,7 +13,7 @@ import (
 
 // Without max_slot_wal_keep_size, the daemon creates no first slot. It uses one that exists, and replaces a lost one.
 func TestFirstSlotNeedsALimit(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	db := devstack.PostgresServer(t, servers.PostgresOptions{Settings: map[string]string{"max_slot_wal_keep_size": "-1"}}).Database()
 	in := installMemos(t, db, db.URL(), "")

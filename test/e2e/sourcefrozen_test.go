@@ -21,7 +21,7 @@ import (
 
 // A read fails after http.read_timeout, so the daemon must leave within that time.
 func TestFrozenPrimaryIsLeft(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	for name, c := range map[string]struct {
 		oneAddress bool
 		more       string

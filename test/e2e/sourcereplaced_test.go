@@ -17,7 +17,7 @@ import (
 )
 
 func TestNotReadyOnAnEmptyServer(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	db, empty := devstack.Postgres(t), devstack.PostgresServer(t, servers.PostgresOptions{})
 	proxy, source := faultproxy.ForURL(t, db.URL())

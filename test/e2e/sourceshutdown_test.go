@@ -119,7 +119,7 @@ var waitingStates = map[string]waitingState{
 
 // Without wal_sender_timeout, only the daemon can end the wait of Postgres.
 func TestSourceStopsWhileTheDaemonWaits(t *testing.T) {
-	testplan.Subject(t, "faults-source")
+	testplan.Subject(t, "faults/source")
 	for name, state := range waitingStates {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -13,7 +13,7 @@ import (
 
 // The daemon, which writes through a pooler here, repairs what an application's tools do to the SQL view.
 func TestSQLViewIsRepaired(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	db := devstack.Postgres(t)
 	db.Exec(`CREATE TABLE parcels (id int PRIMARY KEY, qty int)`, `INSERT INTO parcels VALUES (1, 2)`)

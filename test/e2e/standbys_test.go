@@ -28,7 +28,7 @@ var standbyNameForms = []string{
 
 // TestCommitsWaitOnlyForTheStandby changes the setting under a daemon that has connected before the standby.
 func TestCommitsWaitOnlyForTheStandby(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	for name, journal := range map[string]string{"folders": "{dir: data/journal}", "source": `{url: "${DATABASE_URL}"}`} {
 		t.Run(name, func(t *testing.T) {

@@ -48,7 +48,7 @@ func TestStartSwitchesNoRelease(t *testing.T) {
 }
 
 func TestStartRevokesKeyDuringPreparation(t *testing.T) {
-	testplan.Subject(t, "deployments")
+	testplan.Subject(t, "migrations/deployments")
 	t.Parallel()
 	c := newSailor()
 	in, d := startCrews(t, c)
@@ -63,7 +63,7 @@ func TestStartRevokesKeyDuringPreparation(t *testing.T) {
 }
 
 func TestMalformedFileDuringPreparation(t *testing.T) {
-	testplan.Subject(t, "deployments")
+	testplan.Subject(t, "migrations/deployments")
 	t.Parallel()
 	c := newSailor()
 	in, d := startCrews(t, c)
@@ -83,7 +83,7 @@ func TestMalformedFileDuringPreparation(t *testing.T) {
 }
 
 func TestAllNodesRestartDuringPreparation(t *testing.T) {
-	testplan.Subject(t, "deployments")
+	testplan.Subject(t, "migrations/deployments")
 	t.Parallel()
 	user := newSailor()
 	c := startCrewCluster(t, user, "chore")
@@ -124,7 +124,7 @@ func TestMisspelledColumnIsNeverAccepted(t *testing.T) {
 }
 
 func TestAddedViewWaitsForItsMigration(t *testing.T) {
-	testplan.Subject(t, "deployments")
+	testplan.Subject(t, "migrations/deployments")
 	t.Parallel()
 	f := startFollowing(t, "follow", followedTables, followedView, "public.*")
 	f.put("w", "view: w\nfrom: crates\nfields: [size]\npostgres:\n")
@@ -161,7 +161,7 @@ func TestStartDeletesNoView(t *testing.T) {
 
 // The old definitions no longer fit, so nothing can fill the sink again before the switch.
 func TestApplyAfterSinkWasEmptied(t *testing.T) {
-	testplan.Subject(t, "deployments")
+	testplan.Subject(t, "migrations/deployments")
 	t.Parallel()
 	c := newSailor()
 	in, _ := startCrews(t, c)

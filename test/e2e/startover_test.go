@@ -15,7 +15,7 @@ import (
 
 // A second daemon with its own folders must not be advised to take the slot of the first.
 func TestSecondDaemonOnTheSameSlot(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	w := newWard(t, options{})
 	w.begin()
@@ -42,7 +42,7 @@ func TestSecondDaemonOnTheSameSlot(t *testing.T) {
 
 // After the folders are removed, events and relays report a gap, and continue with what the slot still has.
 func TestStartingOverRecordsAGap(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	var mu sync.Mutex
 	var received strings.Builder

@@ -14,7 +14,7 @@ import (
 // TestMigrationDuringStart holds a start between two of its reads of the catalog, and migrates. A name that begins with
 // "old" is captured before that start, and one with "new" is created while the daemon is stopped.
 func TestMigrationDuringStart(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	migrations := map[string]string{
 		"pattern": `DROP TABLE old_a, new_a; ALTER TABLE old_b RENAME TO old_c; ALTER TABLE new_b RENAME TO new_c;

@@ -74,7 +74,7 @@ fields:
 // TestFaultKilledAtEveryStep kills the daemon at each step of a rebuild and of a rollback, in both sinks. The next
 // start must find or build one complete live generation, and remove everything that was half done.
 func TestFaultKilledAtEveryStep(t *testing.T) {
-	testplan.Subject(t, "faults-process")
+	testplan.Subject(t, "faults/kills")
 	t.Parallel()
 	sections := map[string]string{"search": "search: {mappings: {qty: {type: integer}}}\n", "cache": "cache: {}\n"}
 	for sink, section := range sections {

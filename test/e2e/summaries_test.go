@@ -105,7 +105,7 @@ func (in *installation) sample(metric string) string {
 // TestSummaryOfALargeParent checks that the daemon follows a large parent without scans, and that check names a join
 // that must scan. TestFaultMemory follows a parent of a million rows.
 func TestSummaryOfALargeParent(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	in := installLargeParent(t, 1200)
 	const note = "join latest of view customer reads all of its rows for each change of a document, because its limit is over 100"

@@ -32,7 +32,7 @@ import (
 //
 // LANTERNIST_TABLE_CHANGES names the changes to run, separated by commas.
 func TestTableChanges(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	cases := selectedChanges()
 	o := options{views: map[string][]byte{}, more: "snapshot: {workers: 2}\n"}

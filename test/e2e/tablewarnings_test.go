@@ -21,7 +21,7 @@ func awaitLog(t *testing.T, d *daemon, text string) {
 }
 
 func TestRenamesThatHideEventsAreNamed(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	in, _ := installQueue(t, "{}", "")
 	in.database.Exec("ALTER TABLE jobs ADD urgent bool")

@@ -65,13 +65,13 @@ func (in *installation) changeAndReadTenants(ctx context.Context, tenantCount in
 
 // TestTenants adds a tenant under traffic, truncates the table of one, and drops one.
 func TestTenants(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	testTenants(t, 4)
 }
 
 // TestFaultManyTenants is TestTenants with many tenants.
 func TestFaultManyTenants(t *testing.T) {
-	testplan.Subject(t, "faults-schema")
+	testplan.Subject(t, "faults/schema")
 	faults.Cause(t, faults.Fault{
 		ID: "many-tenants-change", Area: "Schema",
 		Fault:   "Of 200 tenants, one is added under traffic, one truncates a table, and one is dropped",

@@ -12,7 +12,7 @@ import (
 
 // A tenant that is added to a running daemon has the exclusions of the others, and subjects of its own.
 func TestSecretsOfTenants(t *testing.T) {
-	testplan.Subject(t, "access")
+	testplan.Subject(t, "views/access")
 	t.Parallel()
 	secret := rand.Text()
 	in := install(t, options{

@@ -23,7 +23,7 @@ var threeWaysRounds = testplan.Size(200, 1000)
 // TestThreeWaysToReadYourWrites runs the example of docs/reading/tokens.md. No way may ever show a balance older than
 // the one written.
 func TestThreeWaysToReadYourWrites(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	rounds := int64(roundsOf(t, threeWaysRounds))
 	database := devstack.Postgres(t)

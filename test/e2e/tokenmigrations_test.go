@@ -49,7 +49,7 @@ func (in *installation) firstAnswers(token string, status int, text string, path
 }
 
 func TestTokensAfterMigrations(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	user := tenantCaller("a")
 	in := installForClaimants(t, `CREATE TYPE mood AS ENUM ('sad');
@@ -101,7 +101,7 @@ func TestTokensAfterMigrations(t *testing.T) {
 
 // A token passes while the source is away only if it has its @ part, and was covered before.
 func TestTokensWhileTheSourceIsAway(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	in := installStock(t, devstack.Postgres(t))
 	source, err := url.Parse(in.database.URL())
@@ -134,7 +134,7 @@ func TestTokensWhileTheSourceIsAway(t *testing.T) {
 }
 
 func TestTokensOnAFollower(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	c := installBooks(t, clusterOptions{nodes: 2, section: "views: {book: b}"})
 	for _, n := range c.nodes {

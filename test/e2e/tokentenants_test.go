@@ -11,7 +11,7 @@ import (
 
 // TestTokensOfTenants adds, migrates, pauses and drops a tenant, while the others read their writes.
 func TestTokensOfTenants(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	others := testplan.Size(3, 200)
 	var setup []string

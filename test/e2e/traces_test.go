@@ -86,7 +86,7 @@ telemetry: {traces: {url: %q, headers: {Authorization: "Bearer ${COLLECTOR_KEY}"
 }
 
 func TestTraceFromTransactionToDocuments(t *testing.T) {
-	testplan.Subject(t, "commands")
+	testplan.Subject(t, "tools/commands")
 	t.Parallel()
 	collector := &spanCollector{t: t}
 	d := startTraced(t, collector)
@@ -118,7 +118,7 @@ func TestTraceFromTransactionToDocuments(t *testing.T) {
 
 // TestTracesToHangingCollector causes three times as many spans as the queue holds. The collector never answers.
 func TestTracesToHangingCollector(t *testing.T) {
-	testplan.Subject(t, "commands")
+	testplan.Subject(t, "tools/commands")
 	t.Parallel()
 	d := startTraced(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		io.Copy(io.Discard, r.Body)

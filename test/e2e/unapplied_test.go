@@ -26,7 +26,7 @@ func (in *installation) wantDeployed(has, lacks string) {
 }
 
 func TestRecoveryContinuesWithAcceptedFiles(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{alone: true})
 	n := c.nodes[0]
@@ -57,7 +57,7 @@ func TestRecoveryContinuesWithAcceptedFiles(t *testing.T) {
 }
 
 func TestTakeOverIgnoresUnappliedFiles(t *testing.T) {
-	testplan.Subject(t, "cluster")
+	testplan.Subject(t, "cluster/nodes")
 	t.Parallel()
 	c := installJobs(t, clusterOptions{nodes: 2})
 	c.start()

@@ -68,7 +68,7 @@ func (n *node) awaitUnused(want string) {
 }
 
 func TestUnusedColumnsAreNotStored(t *testing.T) {
-	testplan.Subject(t, "columns")
+	testplan.Subject(t, "source/columns")
 	t.Parallel()
 	c, n := installPosts(t, "columns: used", withSpool)
 	c.database.Exec(`UPDATE posts SET hits = hits + 1`, `ALTER TABLE posts ADD token text DEFAULT '`+unusedMark+`'`,
@@ -91,7 +91,7 @@ func TestUnusedColumnsAreNotStored(t *testing.T) {
 // A spooled transaction is compared with the mirror while it is open. What it changes itself, and a column that is loaded
 // meanwhile, must not be lost.
 func TestUpdatesAreDroppedBeforeTheirCommit(t *testing.T) {
-	testplan.Subject(t, "columns")
+	testplan.Subject(t, "source/columns")
 	t.Parallel()
 	c, n := installPosts(t, "columns: used", withSpool)
 	const count = `DO $$ BEGIN FOR i IN 1..300 LOOP UPDATE posts SET hits = hits + 1, pin = repeat('x', 1500); END LOOP; END $$`
@@ -117,7 +117,7 @@ func TestUpdatesAreDroppedBeforeTheirCommit(t *testing.T) {
 }
 
 func TestColumnIsLoadedWhileOtherViewsContinue(t *testing.T) {
-	testplan.Subject(t, "columns")
+	testplan.Subject(t, "source/columns")
 	t.Parallel()
 	c, n := installPosts(t, "columns: used")
 	c.database.Exec(`UPDATE posts SET title = 'second', hits = 5`)
@@ -159,7 +159,7 @@ func TestColumnIsLoadedWhileOtherViewsContinue(t *testing.T) {
 }
 
 func TestColumnsFollowSettingAndGenerations(t *testing.T) {
-	testplan.Subject(t, "columns")
+	testplan.Subject(t, "source/columns")
 	t.Parallel()
 	c, n := installPosts(t, "columns: all")
 	n.put("titles", "view: titles\nfrom: public.posts\nfields: {id: , hits: }\npostgres: {}\n")
@@ -189,7 +189,7 @@ func TestColumnsFollowSettingAndGenerations(t *testing.T) {
 
 // TestMigrationsWithUsedColumns is TestMigrations while views begin and cease to use columns.
 func TestMigrationsWithUsedColumns(t *testing.T) {
-	testplan.Subject(t, "columns")
+	testplan.Subject(t, "source/columns")
 	t.Parallel()
 	judgeMigrations(t, "testdata/usedcolumns.txt", "all,uses,restore")
 }
@@ -197,7 +197,7 @@ func TestMigrationsWithUsedColumns(t *testing.T) {
 // Generated views are added and removed in a cluster while rows change, and nodes are killed. LANTERNIST_MIGRATIONS_COUNT
 // is the number of cases.
 func TestGeneratedViewsWithUsedColumns(t *testing.T) {
-	testplan.Subject(t, "columns")
+	testplan.Subject(t, "source/columns")
 	t.Parallel()
 	count, err := strconv.ParseUint(migrationSetting("COUNT", testplan.Size("2", "8")), 10, 64)
 	check(t, err)
@@ -278,7 +278,7 @@ func (n *node) wantGenerated(v *viewgen.View) {
 
 // The first migration runs during a preparation, and the second while the daemon is stopped.
 func TestWaitingFilesUseColumns(t *testing.T) {
-	testplan.Subject(t, "columns")
+	testplan.Subject(t, "source/columns")
 	t.Parallel()
 	c, n := installPosts(t, "columns: used")
 	n.put("titles", "view: titles\nfrom: public.posts\nfields: {id: , title: , weight: , size: {cel: row.depth * 2}}\npostgres: {}\n")
@@ -306,7 +306,7 @@ func TestWaitingFilesUseColumns(t *testing.T) {
 }
 
 func TestExcludingAnUnusedColumn(t *testing.T) {
-	testplan.Subject(t, "columns")
+	testplan.Subject(t, "source/columns")
 	t.Parallel()
 	c, n := installPosts(t, "columns: used")
 	n.put("bodies", bodiesView)

@@ -61,7 +61,7 @@ func TestValuesRoundTrip(t *testing.T) {
 
 // TestValuesRoundTripOnOtherVersions is TestValuesRoundTrip for the other supported versions of Postgres.
 func TestValuesRoundTripOnOtherVersions(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	for _, version := range []string{"14", "16", "17", "18"} {
 		t.Run(version, func(t *testing.T) { valuesRoundTrip(t, devstack.Postgres(t, devstack.Version(version))) })

@@ -177,7 +177,7 @@ func (v *valueFault) notIndexed(id string) []string {
 }
 
 func TestFaultDateOutOfRange(t *testing.T) {
-	testplan.Subject(t, "faults-schema")
+	testplan.Subject(t, "faults/schema")
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
 		ID: "values-date-out-of-range", Fault: "dates and timestamps that Elasticsearch has no number for (infinity), and dates BC and after the year 9999",
@@ -207,7 +207,7 @@ func TestFaultDateOutOfRange(t *testing.T) {
 }
 
 func TestFaultNumberBeyondDouble(t *testing.T) {
-	testplan.Subject(t, "faults-schema")
+	testplan.Subject(t, "faults/schema")
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
 		ID: "values-number-beyond-double", Fault: "numerics of thousands of digits, beyond the range of a double, NaN and infinities",
@@ -242,7 +242,7 @@ func TestFaultNumberBeyondDouble(t *testing.T) {
 }
 
 func TestFaultTextTooLongToIndex(t *testing.T) {
-	testplan.Subject(t, "faults-schema")
+	testplan.Subject(t, "faults/schema")
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
 		ID: "values-keyword-too-long", Fault: "texts, keys of json and hstore values that are longer than the 32,766 bytes that Elasticsearch takes as a term",
@@ -263,7 +263,7 @@ func TestFaultTextTooLongToIndex(t *testing.T) {
 }
 
 func TestFaultPlaceOutOfBounds(t *testing.T) {
-	testplan.Subject(t, "faults-schema")
+	testplan.Subject(t, "faults/schema")
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
 		ID: "values-place-out-of-bounds", Fault: "a point whose latitude is beyond 90 degrees, in a field that is a geo_point",
@@ -281,7 +281,7 @@ func TestFaultPlaceOutOfBounds(t *testing.T) {
 }
 
 func TestFaultVectorOfAnotherDimension(t *testing.T) {
-	testplan.Subject(t, "faults-schema")
+	testplan.Subject(t, "faults/schema")
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
 		ID: "values-vector-dimension", Fault: "vectors with another number of elements than the index was made for, or too long for a float",
@@ -296,7 +296,7 @@ func TestFaultVectorOfAnotherDimension(t *testing.T) {
 }
 
 func TestFaultJSONThatElasticsearchCannotRead(t *testing.T) {
-	testplan.Subject(t, "faults-schema")
+	testplan.Subject(t, "faults/schema")
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
 		ID: "values-json-unreadable", Fault: "json with the same key twice, with a number of more than 1,000 digits, or nested deeper than 1,000: valid for Postgres, refused by Elasticsearch",
@@ -321,7 +321,7 @@ func TestFaultJSONThatElasticsearchCannotRead(t *testing.T) {
 }
 
 func TestFaultIDTooLong(t *testing.T) {
-	testplan.Subject(t, "faults-schema")
+	testplan.Subject(t, "faults/schema")
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
 		ID: "values-id-too-long", Fault: "a primary key of more than the 512 bytes that the id of a document in Elasticsearch may have",
@@ -336,7 +336,7 @@ func TestFaultIDTooLong(t *testing.T) {
 }
 
 func TestFaultDatabaseSettingsChanged(t *testing.T) {
-	testplan.Subject(t, "faults-schema")
+	testplan.Subject(t, "faults/schema")
 	t.Parallel()
 	f := faults.Cause(t, faults.Fault{
 		ID: "values-settings-changed", Area: "Values",
@@ -374,7 +374,7 @@ func TestFaultDatabaseSettingsChanged(t *testing.T) {
 }
 
 func TestFaultEnumLabelAdded(t *testing.T) {
-	testplan.Subject(t, "faults-schema")
+	testplan.Subject(t, "faults/schema")
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
 		ID: "values-enum-label-added", Fault: "a label is added to an enum while rows flow, before, between and after the others",
@@ -396,7 +396,7 @@ func TestFaultEnumLabelAdded(t *testing.T) {
 }
 
 func TestFaultEnumLabelRenamed(t *testing.T) {
-	testplan.Subject(t, "faults-schema")
+	testplan.Subject(t, "faults/schema")
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
 		ID: "values-enum-label-renamed", Fault: "a label of an enum is renamed: every row has another text, and Postgres sends none of them",
@@ -421,7 +421,7 @@ func TestFaultEnumLabelRenamed(t *testing.T) {
 }
 
 func TestFaultDomainChanged(t *testing.T) {
-	testplan.Subject(t, "faults-schema")
+	testplan.Subject(t, "faults/schema")
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
 		ID: "values-domain-changed", Fault: "a domain's constraint is dropped and another one made, the domain is renamed, and a domain over it is put in its place, while rows flow",
@@ -448,7 +448,7 @@ func TestFaultDomainChanged(t *testing.T) {
 }
 
 func TestFaultTextThatIsNotUTF8(t *testing.T) {
-	testplan.Subject(t, "faults-schema")
+	testplan.Subject(t, "faults/schema")
 	t.Parallel()
 	f := faults.Cause(t, faults.Fault{
 		ID: "values-not-utf8", Area: "Values",
@@ -524,7 +524,7 @@ func TestFaultTextThatIsNotUTF8(t *testing.T) {
 }
 
 func TestFaultGeneratedColumnNamed(t *testing.T) {
-	testplan.Subject(t, "faults-schema")
+	testplan.Subject(t, "faults/schema")
 	t.Parallel()
 	f := faults.Cause(t, faults.Fault{
 		ID: "values-generated-column", Area: "Values",

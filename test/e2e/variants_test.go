@@ -284,7 +284,7 @@ func (in *goodsShop) compare(s *goodsSearch) {
 // TestVariants compares attributes, variants, pins and totals with SQL in both engines, also for an end user. Her answers
 // stay the same when the products of another seller change.
 func TestVariants(t *testing.T) {
-	testplan.Subject(t, "search")
+	testplan.Subject(t, "search/queries")
 	t.Parallel()
 	t.Run("postgres", func(t *testing.T) { compareGoods(t, "none") })
 	t.Run("elasticsearch", func(t *testing.T) { compareGoods(t, "") })
@@ -292,7 +292,7 @@ func TestVariants(t *testing.T) {
 
 // TestVariantsOnOtherReleases is TestVariants for the other search engines.
 func TestVariantsOnOtherReleases(t *testing.T) {
-	testplan.Subject(t, "engines")
+	testplan.Subject(t, "search/engines")
 	for _, release := range []string{"elasticsearch-9", "opensearch-2", "opensearch-3"} {
 		t.Run(release, func(t *testing.T) {
 			compareGoods(t, devstack.PrivateStack(t, servers.Options{Elasticsearch: &servers.ElasticsearchOptions{Release: release}}).Elasticsearch())

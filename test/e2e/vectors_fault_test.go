@@ -17,7 +17,7 @@ import (
 
 // TestFaultVectorsKilled kills the daemon at each step of a pass, and changes the texts again while it is down.
 func TestFaultVectorsKilled(t *testing.T) {
-	testplan.Subject(t, "faults-process")
+	testplan.Subject(t, "faults/kills")
 	onBothEngines(t, func(t *testing.T, g *wares) {
 		faults.Cause(t, faults.Fault{
 			ID: "vectors-killed-" + filepath.Base(t.Name()), Area: "Process",
@@ -67,7 +67,7 @@ func TestFaultVectorsKilled(t *testing.T) {
 
 // TestFaultEmbedderStopped reports the delay of tokens while the embedder works, hangs and fails.
 func TestFaultEmbedderStopped(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	onBothEngines(t, func(t *testing.T, g *wares) {
 		result := faults.Cause(t, faults.Fault{
 			ID: "embedder-stopped-" + filepath.Base(t.Name()), Area: "Process",

@@ -313,7 +313,7 @@ func (g *wares) eraseDuringOutage() {
 
 // TestVectorsOfOwnWrites finds each of many new texts with its token.
 func TestVectorsOfOwnWrites(t *testing.T) {
-	testplan.Subject(t, "search")
+	testplan.Subject(t, "search/queries")
 	onBothEngines(t, func(t *testing.T, g *wares) {
 		g.nodes[0].start().ready()
 		var writers errgroup.Group
@@ -362,7 +362,7 @@ func (g *wares) traffic() (stop func() int) {
 
 // TestModelChange replaces the embedder under traffic, while the new one is down at first.
 func TestModelChange(t *testing.T) {
-	testplan.Subject(t, "search")
+	testplan.Subject(t, "search/queries")
 	onBothEngines(t, func(t *testing.T, g *wares) {
 		n := g.nodes[0]
 		n.start().ready()
@@ -418,7 +418,7 @@ func TestModelChange(t *testing.T) {
 
 // TestCheckEmbedders covers what check says about embedders.
 func TestCheckEmbedders(t *testing.T) {
-	testplan.Subject(t, "search")
+	testplan.Subject(t, "search/queries")
 	t.Parallel()
 	g := installWares(t, clusterOptions{alone: true})
 	settings := g.options.more
@@ -440,7 +440,7 @@ func TestCheckEmbedders(t *testing.T) {
 
 // TestClusterVectors runs the view on a follower, and then on the leader.
 func TestClusterVectors(t *testing.T) {
-	testplan.Subject(t, "search")
+	testplan.Subject(t, "search/queries")
 	t.Parallel()
 	g := installWares(t, clusterOptions{section: "views: {good: b}"})
 	a, b := g.nodes[0], g.nodes[1]

@@ -38,7 +38,7 @@ postgres:
 // TestVerifyQuery compares a view with its SQL under writes, and then with SQL that differs in three rows. With
 // LANTERNIST_VERIFY_DOCUMENTS, the view has that many documents, and is only in Postgres.
 func TestVerifyQuery(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	count, view, sinks := 1200, parcelView+"search:\ncache:\n", 3
 	if text := os.Getenv("LANTERNIST_VERIFY_DOCUMENTS"); text != "" {
@@ -157,7 +157,7 @@ func writeParcels(t *testing.T, database *devstack.Database, random *rand.Rand, 
 }
 
 func TestUnsettledDocumentFailsTheComparison(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	s := installSagas(t, devstack.Postgres(t))
 	s.Exec("CREATE TABLE counters (id int PRIMARY KEY, n bigint); INSERT INTO counters VALUES (1, 0)")

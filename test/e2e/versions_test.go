@@ -11,7 +11,7 @@ import (
 
 // TestPostgresVersions runs the shop with the supported versions of Postgres, except the one of all other tests.
 func TestPostgresVersions(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	for _, version := range []string{"14", "16", "17", "18"} {
 		t.Run(version, func(t *testing.T) {
@@ -22,7 +22,7 @@ func TestPostgresVersions(t *testing.T) {
 }
 
 func TestJetStreamJournal(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	smoke(t, options{journal: `{url: "` + natstest.Start(t, 8<<20).URL() + `", stream: shop}`})
 }

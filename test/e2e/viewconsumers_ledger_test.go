@@ -12,7 +12,7 @@ import (
 )
 
 func TestLedgerWithTwoRoles(t *testing.T) {
-	testplan.Subject(t, "documents")
+	testplan.Subject(t, "events/documents")
 	t.Parallel()
 	for _, advice := range []string{"check", "status", "script"} {
 		in, c := installQueue(t, `{view: job, queue: {}}`, "")
@@ -63,7 +63,7 @@ func TestLedgerWithTwoRoles(t *testing.T) {
 }
 
 func TestConsumerOutlastsChangesOfItsLedger(t *testing.T) {
-	testplan.Subject(t, "documents")
+	testplan.Subject(t, "events/documents")
 	t.Parallel()
 	in, c := installQueue(t, `{view: job, queue: {}}`, "")
 	in.put("job", "view: job\nfrom: jobs\nfields: {note: }\npostgres:\n")

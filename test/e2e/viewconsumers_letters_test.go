@@ -17,7 +17,7 @@ import (
 
 // A webhook and a worker reject the notes that begin with "bad", and the first removal.
 func TestLaterStateReplacesLetterOfDocument(t *testing.T) {
-	testplan.Subject(t, "documents")
+	testplan.Subject(t, "events/documents")
 	t.Parallel()
 	var mu sync.Mutex
 	copies, rejectsRemovals := map[string]string{}, true

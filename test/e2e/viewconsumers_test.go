@@ -110,7 +110,7 @@ func TestLifeOfViewConsumer(t *testing.T) {
 }
 
 func TestChangedViewSendsDifferences(t *testing.T) {
-	testplan.Subject(t, "documents")
+	testplan.Subject(t, "events/documents")
 	const documents, view = 100_000, "view: job\nfrom: jobs\nfields: {text: {column: %s}}\npostgres:\n"
 	in, c := installQueue(t, `{view: job, queue: {}}`, "")
 	in.put("job", fmt.Sprintf(view, "note"))
@@ -137,7 +137,7 @@ func TestChangedViewSendsDifferences(t *testing.T) {
 
 // The receiver rejects the document and quotes it, and a queue has it, too.
 func TestErasureOfSentDocuments(t *testing.T) {
-	testplan.Subject(t, "documents")
+	testplan.Subject(t, "events/documents")
 	t.Parallel()
 	const personal = "Zq8vKx2Lw9Rt"
 	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -18,7 +18,7 @@ import (
 )
 
 func TestChangedFilterSendsDifferences(t *testing.T) {
-	testplan.Subject(t, "documents")
+	testplan.Subject(t, "events/documents")
 	t.Parallel()
 	in, c := installQueue(t, `{view: job, when: "data.document.owner in [1, 2]", queue: {}}`, "")
 	in.put("job", "view: job\nfrom: jobs\nfields: {owner: }\npostgres:\n")
@@ -96,7 +96,7 @@ func (c *documentCopy) await(q *lanternist.Queue, want map[string]string) {
 }
 
 func TestFilterWaitsForItsDefinition(t *testing.T) {
-	testplan.Subject(t, "documents")
+	testplan.Subject(t, "events/documents")
 	t.Parallel()
 	hook, worker := newDocumentCopy(t, "1"), newDocumentCopy(t, "1")
 	receiver := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

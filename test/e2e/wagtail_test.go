@@ -28,7 +28,7 @@ import (
 // init. A page is written and read during the migrations, and an editor works after each upgrade. A view may need a
 // command only if a column of one of its joins no longer exists.
 func TestWagtail(t *testing.T) {
-	testplan.Subject(t, "applications")
+	testplan.Subject(t, "migrations/wagtail")
 	t.Parallel()
 	t.Run("default tables", func(t *testing.T) { upgradeWagtail(t) })
 	t.Run("most migrated tables", func(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 // If a published table loses its replica identity while the daemon runs, its application can soon write again. All
 // reports say why the views wait.
 func TestPublishedTableLosesItsReplicaIdentity(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	w := newWard(t, options{})
 	w.begin()
@@ -48,7 +48,7 @@ func TestPublishedTableLosesItsReplicaIdentity(t *testing.T) {
 
 // With a deferrable key, two rows can have the same key within a transaction. Documents must show the state after it.
 func TestRowsExchangeDeferrableKeys(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	w := newWard(t, options{})
 	w.database.Exec(`UPDATE parcels SET state = 'parcel ' || id`, `ALTER TABLE parcels DROP CONSTRAINT parcels_pkey, ADD PRIMARY KEY (id) DEFERRABLE`,

@@ -16,7 +16,7 @@ import (
 
 // TestZones compares filters, ranges and groups with SQL in both engines, around the days on which the clocks change.
 func TestZones(t *testing.T) {
-	testplan.Subject(t, "search")
+	testplan.Subject(t, "search/queries")
 	t.Parallel()
 	database := devstack.Postgres(t)
 	database.Exec(`CREATE TABLE sales (id serial PRIMARY KEY, at timestamptz, plain timestamp, due date)`,

@@ -73,7 +73,7 @@ $ echo >>attempts; grep -c '' attempts
 }
 
 func TestFailuresNameTheirPlace(t *testing.T) {
-	testplan.Subject(t, "tools")
+	testplan.Subject(t, "tools/support")
 	const before = "~~~console background=other\n$ echo first; echo last; exec tail -f /dev/null\nlast\n~~~\n"
 	for name, c := range map[string]struct{ block, want string }{
 		"output": {

@@ -38,7 +38,7 @@ func must(t *testing.T, err error) {
 }
 
 func TestNoSettingIsIgnored(t *testing.T) {
-	testplan.Subject(t, "brokers")
+	testplan.Subject(t, "events/brokers")
 	d := newDeployment(t)
 	services := httpServices(t)
 	services["kafka"], services["nats"], services["rabbitmq"], services["redis"] = kafkaService(t), natsService(t), rabbitService(t), redisService(t)

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// This file gives random tests their seed. LANTERNIST_SEED sets it for all of them. CI takes it from the commit, so
-// that each commit tries other inputs and each run can be repeated.
+// This file gives random tests their seed. LANTERNIST_SEED sets it for all of them. CI uses 1, except for the part
+// that the commit selects. That seed comes from the commit, so each commit tries other inputs and each run can be repeated.
 
 const seedVariable = "LANTERNIST_SEED"
 

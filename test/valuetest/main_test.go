@@ -42,7 +42,7 @@ type run struct {
 }
 
 func TestValuesMeanWhatTheyMeanInPostgres(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	r := &run{whole: os.Getenv("LANTERNIST_VALUES") == "all", rows: 20, outcomes: newOutcomes()}
 	if r.whole {
 		r.rows = 32

@@ -46,7 +46,7 @@ func TestPauseGivesUp(t *testing.T) {
 }
 
 func TestRemovalGivesUp(t *testing.T) {
-	testplan.Subject(t, "limits")
+	testplan.Subject(t, "faults/limits")
 	cfg, _, err := loadFolders(silentSource(t))
 	if err != nil {
 		t.Fatal(err)

@@ -78,7 +78,7 @@ func TestResets(t *testing.T) {
 }
 
 func TestKilledRuns(t *testing.T) {
-	testplan.Subject(t, "commands")
+	testplan.Subject(t, "tools/commands")
 	t.Parallel()
 	p, cache := newProject(t), redisstack.Keys(t)
 	withRedis := settings + fmt.Sprintf("redis: {url: %q, prefix: %q}\n", cache.URL(), cache.Prefix())
@@ -117,7 +117,7 @@ func TestKilledRuns(t *testing.T) {
 }
 
 func TestIndexesAreRemoved(t *testing.T) {
-	testplan.Subject(t, "commands")
+	testplan.Subject(t, "tools/commands")
 	p, search := newProject(t), devstack.Elasticsearch(t)
 	p.save("lanternist.yaml", settings+fmt.Sprintf("elasticsearch: {url: %q, prefix: %q}\n", search.URL(), search.Prefix()))
 	p.save("views/item.yaml", view("item", "name: ")+"search: {}\n")
@@ -137,7 +137,7 @@ func TestIndexesAreRemoved(t *testing.T) {
 }
 
 func TestBesideDaemon(t *testing.T) {
-	testplan.Subject(t, "commands")
+	testplan.Subject(t, "tools/commands")
 	t.Parallel()
 	p := newProject(t)
 	p.save("lanternist.yaml", strings.NewReplacer("127.0.0.1:0", harness.Address(t), "tables:", "slot: "+p.db.Name()+", tables:").Replace(settings))

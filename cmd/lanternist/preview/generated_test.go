@@ -16,7 +16,7 @@ import (
 
 // TestGenerated compares the documents of generated views with the results of their SQL.
 func TestGenerated(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	db := database(t)
 	db.Exec(viewgen.Types, "ALTER DATABASE "+db.Name()+" SET jit = off")
 	conn, compared := db.Conn(t.Context()), 0

@@ -86,7 +86,7 @@ func (q *queue) received(ctx context.Context) ([]relay.Message, error) {
 }
 
 func TestSQS(t *testing.T) {
-	testplan.Subject(t, "brokers")
+	testplan.Subject(t, "events/brokers")
 	server := devstack.ElasticMQ(t)
 	isolate(t)
 	for _, suffix := range []string{".fifo", ""} {
@@ -165,7 +165,7 @@ func checkFinds(t *testing.T, existing *target) {
 }
 
 func TestOthers(t *testing.T) {
-	testplan.Subject(t, "brokers")
+	testplan.Subject(t, "events/brokers")
 	server := devstack.Moto(t)
 	isolate(t)
 	t.Run("SNS", func(t *testing.T) { testSNS(t, server) })

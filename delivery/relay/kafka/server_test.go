@@ -22,7 +22,7 @@ import (
 
 // TestKafka runs the suite on a server. The interruption is a kill.
 func TestKafka(t *testing.T) {
-	testplan.Subject(t, "brokers")
+	testplan.Subject(t, "events/brokers")
 	server := devstack.Kafka(t)
 	broker := []string{strings.TrimPrefix(server.URL(), "kafka://")}
 	topics := 0

@@ -22,7 +22,7 @@ import (
 
 // TestRabbitMQ runs the suite and the tests of the server's answers, because a server takes long to start.
 func TestRabbitMQ(t *testing.T) {
-	testplan.Subject(t, "brokers")
+	testplan.Subject(t, "events/brokers")
 	s := newServer(t)
 	relaytest.Run(t, func(t *testing.T) relaytest.Service {
 		exchange := s.exchange(t)

@@ -11,7 +11,7 @@ import (
 // TestEveryCrashPoint runs all paths of both examples side by side, and crashes after the n-th step, for every n. A
 // step stores decisions, saves the checkpoint, takes leases, sends requests, stores results or fires timers.
 func TestEveryCrashPoint(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	t.Parallel()
 	r := newRig(t, examples)
 	r.Exec("CREATE INDEX ON lanternist.events (position)")

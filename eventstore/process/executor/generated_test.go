@@ -25,7 +25,7 @@ import (
 // and load changes nothing. Both tests together start rounds for 15 seconds, at full size for a minute, or for
 // LANTERNIST_PROCESSES_FOR. If that is 0, each runs only the round of LANTERNIST_SEED.
 func TestGeneratedProcesses(t *testing.T) {
-	testplan.Subject(t, "processes")
+	testplan.Subject(t, "events/processes")
 	t.Parallel()
 	generate(t, newPostgresSystem(t), 0.8, 12, "generated instances of processes, on Postgres")
 }

@@ -13,7 +13,7 @@ import (
 )
 
 func TestLargeSnapshotIsNotStored(t *testing.T) {
-	testplan.Subject(t, "limits")
+	testplan.Subject(t, "faults/limits")
 	r := longRig(t)
 	var server time.Time
 	r.must(r.Pool.QueryRow(t.Context(), "SELECT pg_postmaster_start_time()").Scan(&server))
@@ -28,7 +28,7 @@ func TestLargeSnapshotIsNotStored(t *testing.T) {
 }
 
 func TestSlowFunctionIsCancelledAndRetried(t *testing.T) {
-	testplan.Subject(t, "limits")
+	testplan.Subject(t, "faults/limits")
 	r := newPipelineRig(t, "wait")
 	r.Exec("ALTER TABLE shop.seen ADD timeout text DEFAULT current_setting('statement_timeout')")
 	release := r.holdLock()
@@ -54,7 +54,7 @@ func TestRetryAfterEndsAfterAnHour(t *testing.T) {
 }
 
 func TestComparedInstancesAreBounded(t *testing.T) {
-	testplan.Subject(t, "limits")
+	testplan.Subject(t, "faults/limits")
 	r := newRig(t, ordered("", "w"))
 	r.send(1, "begun")
 	for _, c := range []struct {

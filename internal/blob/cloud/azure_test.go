@@ -23,7 +23,7 @@ import (
 )
 
 func TestAzure(t *testing.T) {
-	testplan.Subject(t, "brokers")
+	testplan.Subject(t, "events/brokers")
 	server := devstack.Azurite(t)
 	endpoint, domain := "BlobEndpoint="+server+"/"+devstack.AzuriteAccount, strings.TrimPrefix(server, "http://")
 	connection := "AccountName=" + devstack.AzuriteAccount + ";AccountKey=" + devstack.AzuriteKey + ";" + endpoint + ";"

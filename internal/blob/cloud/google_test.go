@@ -21,7 +21,7 @@ import (
 )
 
 func TestGoogle(t *testing.T) {
-	testplan.Subject(t, "brokers")
+	testplan.Subject(t, "events/brokers")
 	server := devstack.FakeGCS(t)
 	isolate(t, "STORAGE_EMULATOR_HOST="+strings.TrimPrefix(server, "http://"))
 	client := outgoing.Options{NoKeepAlive: true}.Client()

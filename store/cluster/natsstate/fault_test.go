@@ -30,7 +30,7 @@ const (
 var bothStreams = []string{"KV_LANTERNIST", "LANTERNIST"}
 
 func TestFaultSuiteOnThreeServers(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	faults.Cause(t, faults.Fault{
 		ID: "cluster-nats-take-overs", Area: "Journal",
 		Fault:   "duties move between busy nodes on three NATS servers",
@@ -40,7 +40,7 @@ func TestFaultSuiteOnThreeServers(t *testing.T) {
 }
 
 func TestFaultStreamLeaderKilled(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	result := faults.Cause(t, faults.Fault{
 		ID: "cluster-nats-leader-killed", Area: "Journal", Promise: promise, Answer: answer,
 		Fault: "the NATS server that leads a cluster's stream is killed",
@@ -61,7 +61,7 @@ func TestFaultStreamLeaderKilled(t *testing.T) {
 }
 
 func TestFaultStreamLeaderCutOff(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	result := faults.Cause(t, faults.Fault{
 		ID: "cluster-nats-leader-cut-off", Area: "Journal", Promise: promise, Answer: answer,
 		Fault: "the NATS server that leads a cluster's stream is cut off from the other servers, but not from the nodes",

@@ -128,7 +128,7 @@ func TestWaitsWhileUnreachable(t *testing.T) {
 }
 
 func TestFaultSilentCut(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	faults.Cause(t, faults.Fault{
 		ID: "state-postgres-silent-cut", Area: "Journal",
 		Fault:   "The packets to or from a journal in Postgres vanish during an append",
@@ -155,7 +155,7 @@ func TestFaultSilentCut(t *testing.T) {
 
 // TestFaultRestart stops and kills the server under a busy writer.
 func TestFaultRestart(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	faults.Cause(t, faults.Fault{
 		ID: "state-postgres-restarted", Area: "Journal",
 		Fault:   "The server of a journal in Postgres is stopped or killed under a busy writer",

@@ -75,7 +75,7 @@ type sending struct {
 
 // TestSentDocuments causes disturbances in random order under traffic. After every second one, all copies must equal SQL.
 func TestSentDocuments(t *testing.T) {
-	testplan.Subject(t, "documents")
+	testplan.Subject(t, "events/documents")
 	for nodes := 1; nodes <= 2; nodes++ {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
 			s := startSending(t, nodes)

@@ -28,7 +28,7 @@ const (
 )
 
 func TestYear(t *testing.T) {
-	testplan.Subject(t, "year")
+	testplan.Subject(t, "faults/year")
 	r, plan := newRun(t)
 	y := startWorld(r)
 	defer y.stop()

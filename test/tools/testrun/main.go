@@ -1,11 +1,11 @@
 // Command testrun runs the core or subjects of the tests, and reports which tests ran. Package testplan explains both.
 //
-//	go run ./test/tools/testrun [flags] [core | SUBJECT | ./PACKAGE]...
+//	go run ./test/tools/testrun [flags] [core | SUBJECT | SUBJECT/PART | ./PACKAGE]...
 //
-// A subject may be a pattern: 'faults-*' selects several, and '*' selects the core and all subjects. The default is the
-// core. Packages limit the run to their tests. With -run, it runs the matching tests whatever their subjects are.
+// A name may be a pattern: 'faults/large*' selects several parts, and '*' selects the core and all subjects. The default
+// is the core. Packages limit the run to their tests. With -run, it runs the matching tests whatever their subjects are.
 //
-// Each subject is one `go test -json`, so its packages share their servers (package devstack). The command prints one
+// Each part is one `go test -json`, so its packages share their servers (package devstack). The command prints one
 // line for each package and the messages of each failed test. It ends with the times of the packages, the slowest tests,
 // the reasons of skipped tests and the totals. It never repeats a failed test.
 package main
@@ -33,9 +33,9 @@ func main() {
 // options are the arguments of the command.
 type options struct {
 	record, run, cover string
-	timeout, within    time.Duration
+	timeout            time.Duration
 	strict             bool
-	parts              []string
+	names              []string
 }
 
 // realMain returns the exit code: 0 if the run passed, 1 if it failed, and 2 if it could not begin.
@@ -46,13 +46,12 @@ func realMain(ctx context.Context, args []string, stdout, stderr io.Writer) int 
 	flags.BoolVar(&o.strict, "strict", false, "use no cached result, and fail if a selected test is skipped")
 	flags.StringVar(&o.run, "run", "", "run the tests that match this `regexp`, as with go test")
 	flags.StringVar(&o.record, "record", "build/test.json", "store the output of go test -json in this `file`")
-	flags.StringVar(&o.cover, "cover", "", "store the coverage of each subject below this `folder`")
+	flags.StringVar(&o.cover, "cover", "", "store the coverage of each part below this `folder`")
 	flags.DurationVar(&o.timeout, "timeout", 30*time.Minute, "the time limit of each package")
-	flags.DurationVar(&o.within, "within", 0, "choose subjects for this time: first those that recent commits touch, then others in turn")
 	if flags.Parse(args) != nil {
 		return 2
 	}
-	o.parts = flags.Args()
+	o.names = flags.Args()
 	passed, err := runTests(ctx, o, stdout)
 	switch {
 	case err != nil:
@@ -70,17 +69,7 @@ func runTests(ctx context.Context, o options, out io.Writer) (passed bool, err e
 	if err != nil {
 		return false, err
 	}
-	if o.within != 0 {
-		if o.run != "" || len(o.parts) > 0 {
-			return false, errors.New("-within chooses the subjects; name no subject, package or test with it")
-		}
-		h, err := readHistory(ctx)
-		if err != nil {
-			return false, err
-		}
-		o.parts = h.order(p.subjects)
-	}
-	steps, err := p.steps(o.parts, o.run)
+	steps, err := p.steps(o.names, o.run)
 	if err != nil {
 		return false, err
 	}

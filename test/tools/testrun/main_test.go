@@ -59,17 +59,17 @@ func TestRunWithSkips(t *testing.T) {
 		t.Fatal(err)
 	}
 	module(t, map[string]string{
-		subjectsFile: "large 2m a",
+		subjectsFile: "large/rows 2m",
 		"a": `var testplan = struct{ Subject func(*testing.T, string) }{Subject}
 			func TestSmall(t *testing.T) { t.Log("seed 1"); t.Run("x", func(*testing.T) {}) }
-			func TestLarge(t *testing.T) { testplan.Subject(t, "large") }`,
+			func TestLarge(t *testing.T) { testplan.Subject(t, "large/rows") }`,
 		"b": `func TestTool(t *testing.T) { t.Skip("no tool") }`,
 	})
 	if err := os.WriteFile("a/a.go", []byte(strings.Replace(string(marks), "package testplan", "package a", 1)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	expect(t, "", 0, "== core", "ok  \texample.com/m/a\t", "2 passed, 0 failed, 1 skipped", "Slowest:", "a.TestSmall\n",
-		"Skipped:", "1  no tool\n        b.TestTool", "1  not in the core; run: make test SUBJECT=large\n\n",
+		"Skipped:", "1  no tool\n        b.TestTool", "1  not in the core; run: make test SUBJECT=large/rows\n\n",
 		"2 passed, 0 failed, 2 skipped", "build/test.json", "PASS")
 	record, err := os.ReadFile("build/test.json")
 	if err != nil || !strings.Contains(string(record), "seed 1") {
@@ -82,20 +82,9 @@ func TestRunWithSkips(t *testing.T) {
 	}
 	expect(t, "./a", 0, "example.com/m/a\t(cached)")
 	expect(t, "-strict", 1, "Failed:\n  b.TestTool was skipped, and no other run has it: no tool\n\n", "FAIL")
-	expect(t, "-strict large", 0, "a.TestLarge", "1 passed, 0 failed, 0 skipped")
+	expect(t, "-strict large", 0, "== large/rows", "a.TestLarge", "1 passed, 0 failed, 0 skipped")
 	expect(t, "-strict -run Small|Large ./a", 0, "3 passed, 0 failed, 0 skipped")
 	expect(t, "-run Misspelt ./b", 1, "no test ran")
-
-	for _, args := range []string{"init", "add a", "-c user.name=test -c user.email=test@example.com commit --no-gpg-sign -m a"} {
-		if _, err := outputOf(t.Context(), "git", strings.Fields(args)...); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if h, err := readHistory(t.Context()); err != nil || h.commits != 1 || strings.Join(h.changed, " ") != "a/a.go a/a_test.go" {
-		t.Errorf("history %v, error %v", h, err)
-	}
-	expect(t, "-within 1m", 0, "No time was left for: make test SUBJECT='large'")
-	expect(t, "-within 2m", 0, "== large", "1 passed, 0 failed, 0 skipped")
 }
 
 func TestRunWithEveryKindOfFailure(t *testing.T) {
@@ -132,10 +121,9 @@ func TestRunThatDoesNotCompile(t *testing.T) {
 func TestRunThatCannotBegin(t *testing.T) {
 	module(t, map[string]string{"a": `func TestA(*testing.T) {}`})
 	expect(t, "-unknown", 2, "Usage")
-	expect(t, "two", 2, "two is not the core, a subject of .ci/subjects or a ./PACKAGE")
+	expect(t, "two", 2, "two is not the core, a subject or part of .ci/subjects, or a ./PACKAGE")
 	expect(t, "./b", 2, "./b is not")
 	expect(t, "-run A core", 2, "name either subjects or tests")
-	expect(t, "-within 1m ./a", 2, "-within chooses the subjects")
 	t.Chdir("a")
 	expect(t, "", 2, "no such file")
 }

@@ -8,7 +8,7 @@ import (
 	"maps"
 	"os"
 	"path"
-	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -16,29 +16,29 @@ import (
 
 const (
 	subjectsFile = ".ci/subjects"
-	subjectMax   = 15 * time.Minute
+	subjectsMax  = 10
+	partTimeMax  = 15 * time.Minute
+
+	// upgrades is the subject that .ci/run always runs. All other subjects have parts, and .ci/part chooses among those.
+	upgrades = "upgrades"
 
 	// Tests without a subject have one of these in its place.
 	core   = "core"
 	manual = "a manual run"
 )
 
-// subject is a line of subjectsFile.
-type subject struct {
-	name  string
-	takes time.Duration
-	paths []string // patterns of the folders and files that it tests
-}
+// partName matches SUBJECT/PART.
+var partName = regexp.MustCompile(`^[a-z]+/[a-z-]+$`)
 
-// plan has all subjects and all tests.
+// plan has all parts of subjects, and all tests.
 type plan struct {
-	subjects []subject
+	parts    []string
 	packages []*pkg
 }
 
 // step is one run of go test.
 type step struct {
-	subject
+	name     string
 	run      string // its flag -run
 	packages []*pkg
 }
@@ -50,7 +50,7 @@ func readPlan(ctx context.Context) (*plan, error) {
 		return nil, err
 	}
 	var p plan
-	if p.subjects, err = parseSubjects(string(text)); err != nil {
+	if p.parts, err = parseParts(string(text)); err != nil {
 		return nil, err
 	}
 	if p.packages, err = listPackages(ctx); err != nil {
@@ -61,9 +61,10 @@ func readPlan(ctx context.Context) (*plan, error) {
 	return &p, p.check()
 }
 
-func parseSubjects(text string) (all []subject, err error) {
+// parseParts returns the names in the text of subjectsFile.
+func parseParts(text string) (parts []string, err error) {
 	var problems []error
-	seen := map[string]bool{core: true}
+	subjects := map[string]bool{}
 	for i, line := range strings.Split(text, "\n") {
 		problem := func(text string) { problems = append(problems, fmt.Errorf("%s:%d: %s", subjectsFile, i+1, text)) }
 		line, _, _ = strings.Cut(line, "#")
@@ -71,58 +72,62 @@ func parseSubjects(text string) (all []subject, err error) {
 		if len(words) == 0 {
 			continue
 		}
-		if len(words) < 3 || seen[words[0]] {
-			problem("write a new name, its time and its folders")
+		name := words[0]
+		if len(words) != 2 || slices.Contains(parts, name) || subjectOf(name) == core || name != upgrades && !partName.MatchString(name) {
+			problem("write a new name of the form subject/part, and its time")
 			continue
 		}
-		s := subject{name: words[0], paths: words[2:]}
-		if s.takes, err = time.ParseDuration(words[1]); err != nil || s.takes <= 0 || s.takes > subjectMax {
-			problem("write a time of at most 15m; divide a subject that takes longer")
+		if takes, err := time.ParseDuration(words[1]); err != nil || takes <= 0 || takes > partTimeMax {
+			problem("write a time of at most 15m; divide a part that takes longer")
 		}
-		for _, pattern := range s.paths {
-			if found, err := filepath.Glob(pattern); err != nil || len(found) == 0 {
-				problem("no folder or file matches " + pattern)
-			}
-		}
-		all, seen[s.name] = append(all, s), true
+		parts, subjects[subjectOf(name)] = append(parts, name), true
 	}
-	return all, errors.Join(problems...)
+	if len(subjects) > subjectsMax {
+		problems = append(problems, fmt.Errorf("%s has %d subjects, want at most %d; add a part to a subject instead", subjectsFile, len(subjects), subjectsMax))
+	}
+	return parts, errors.Join(problems...)
 }
 
-// check returns an error unless each test is in the core, is manual, or has a known subject.
+// subjectOf returns the subject of a part.
+func subjectOf(part string) string {
+	subject, _, _ := strings.Cut(part, "/")
+	return subject
+}
+
+// check returns an error unless each test is in the core, is manual, or has a known part.
 func (p *plan) check() error {
 	var problems []error
-	subjects := map[string]string{} // by the name of a test
+	parts := map[string]string{} // by the name of a test
 	for _, pkg := range p.packages {
 		for _, test := range slices.Sorted(maps.Keys(pkg.tests)) {
-			name := pkg.tests[test]
+			part := pkg.tests[test]
 			switch {
-			case name == core || name == manual:
+			case part == core || part == manual:
 				continue
-			case !slices.ContainsFunc(p.subjects, func(s subject) bool { return s.name == name }):
-				problems = append(problems, fmt.Errorf("%s.%s: add its subject %s to %s", pkg.ImportPath, test, name, subjectsFile))
-			case cmp.Or(subjects[test], name) != name: // -run applies to all packages of a step
-				problems = append(problems, fmt.Errorf("%s.%s: rename it; the subject %s has a test of this name", pkg.ImportPath, test, subjects[test]))
+			case !slices.Contains(p.parts, part):
+				problems = append(problems, fmt.Errorf("%s.%s: %s is not in %s; name one of its parts, or add a line", pkg.ImportPath, test, part, subjectsFile))
+			case cmp.Or(parts[test], part) != part: // -run applies to all packages of a step
+				problems = append(problems, fmt.Errorf("%s.%s: rename it; %s has a test of this name", pkg.ImportPath, test, parts[test]))
 			}
-			subjects[test] = name
+			parts[test] = part
 		}
 	}
-	for _, s := range p.subjects {
-		if len(s.step(p.packages).packages) == 0 {
-			problems = append(problems, fmt.Errorf("%s: the subject %s has no test; remove it", subjectsFile, s.name))
+	for _, part := range p.parts {
+		if len(newStep(part, p.packages).packages) == 0 {
+			problems = append(problems, fmt.Errorf("%s: %s has no test; remove it", subjectsFile, part))
 		}
 	}
 	return errors.Join(problems...)
 }
 
-// step returns the run of the subject's tests in these packages.
-func (s subject) step(packages []*pkg) step {
-	st := step{subject: s}
+// newStep returns the run of the core or of a part, for the tests in these packages.
+func newStep(part string, packages []*pkg) step {
+	st := step{name: part}
 	var tests []string
 	for _, p := range packages {
 		before := len(tests)
 		for test, name := range p.tests {
-			if name == s.name {
+			if name == part {
 				tests = append(tests, test)
 			}
 		}
@@ -130,7 +135,7 @@ func (s subject) step(packages []*pkg) step {
 			st.packages = append(st.packages, p)
 		}
 	}
-	if s.name != core {
+	if part != core {
 		slices.Sort(tests)
 		st.run = "^(" + strings.Join(slices.Compact(tests), "|") + ")$"
 	}
@@ -138,38 +143,38 @@ func (s subject) step(packages []*pkg) step {
 }
 
 // steps returns the runs for the arguments of the command.
-func (p *plan) steps(parts []string, run string) (steps []step, err error) {
-	var subjects []subject
+func (p *plan) steps(names []string, run string) (steps []step, err error) {
+	var parts []string
 	var packages []*pkg
-	for _, part := range parts {
+	for _, name := range names {
 		known := false
-		for _, s := range append([]subject{{name: core}}, p.subjects...) {
-			if matches(part, s.name) {
-				subjects, known = append(subjects, s), true
+		for _, part := range append([]string{core}, p.parts...) {
+			if matches(name, part) || matches(name, subjectOf(part)) {
+				parts, known = append(parts, part), true
 			}
 		}
 		for _, pkg := range p.packages {
-			if strings.HasPrefix(part, "./") && pkg.in(part) {
+			if strings.HasPrefix(name, "./") && pkg.in(name) {
 				packages, known = append(packages, pkg), true
 			}
 		}
 		if !known {
-			return nil, fmt.Errorf("%s is not the core, a subject of %s or a ./PACKAGE", part, subjectsFile)
+			return nil, fmt.Errorf("%s is not the core, a subject or part of %s, or a ./PACKAGE", name, subjectsFile)
 		}
 	}
 	if packages == nil {
 		packages = p.packages
 	}
 	switch {
-	case run != "" && subjects != nil:
+	case run != "" && parts != nil:
 		return nil, errors.New("name either subjects or tests")
 	case run != "":
-		return []step{{subject: subject{name: "selected tests"}, run: run, packages: packages}}, nil
-	case subjects == nil:
-		subjects = []subject{{name: core}}
+		return []step{{name: "selected tests", run: run, packages: packages}}, nil
+	case parts == nil:
+		parts = []string{core}
 	}
-	for _, s := range subjects {
-		if st := s.step(packages); len(st.packages) > 0 {
+	for _, part := range parts {
+		if st := newStep(part, packages); len(st.packages) > 0 {
 			steps = append(steps, st)
 		}
 	}

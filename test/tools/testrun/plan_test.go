@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"go/build"
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,20 +13,21 @@ import (
 )
 
 func TestPlan(t *testing.T) {
-	p := plan{subjects: []subject{{name: "faults-a"}, {name: "faults-b"}}, packages: []*pkg{
-		{ImportPath: "/a", tests: map[string]string{"TestA": core, "TestB": "faults-a", "TestC": "faults-b"}},
-		{ImportPath: "/a/x", tests: map[string]string{"TestD": "faults-a", "TestE": manual}},
+	p := plan{parts: []string{"faults/a", "faults/b"}, packages: []*pkg{
+		{ImportPath: "/a", tests: map[string]string{"TestA": core, "TestB": "faults/a", "TestC": "faults/b"}},
+		{ImportPath: "/a/x", tests: map[string]string{"TestD": "faults/a", "TestE": manual}},
 		{ImportPath: "/ab", tests: map[string]string{"TestF": core}},
 	}}
-	for parts, want := range map[string]string{
+	for names, want := range map[string]string{
 		"":               " /a /ab;",
 		"./a/...":        " /a;",
 		"./ab/":          " /ab;",
-		"faults-a":       "^(TestB|TestD)$ /a /a/x;",
-		"faults-* ./a/x": "^(TestD)$ /a/x;",
+		"faults/a":       "^(TestB|TestD)$ /a /a/x;",
+		"faults/* ./a/x": "^(TestD)$ /a/x;",
+		"faults":         "^(TestB|TestD)$ /a /a/x;^(TestC)$ /a;",
 		"*":              " /a /ab;^(TestB|TestD)$ /a /a/x;^(TestC)$ /a;",
 	} {
-		steps, err := p.steps(strings.Fields(parts), "")
+		steps, err := p.steps(strings.Fields(names), "")
 		got := ""
 		for _, s := range steps {
 			got += s.run
@@ -34,28 +37,57 @@ func TestPlan(t *testing.T) {
 			got += ";"
 		}
 		if err != nil || got != want {
-			t.Errorf("parts %q: %q, %v; want %q", parts, got, err, want)
+			t.Errorf("%q: %q, %v; want %q", names, got, err, want)
 		}
 	}
 }
 
 func TestPlanWithProblems(t *testing.T) {
-	_, err := parseSubjects("a 1m\nb 16m .\nb 1m .\nc 1m moved # a comment\ncore 1m .")
+	_, err := parseParts("s/a\ns/b 16m\ns/b 1m\nwhole 1m # a comment\ncore/a 1m")
 	inOrder(t, fmt.Sprint(err), "subjects:1: write a new name", "subjects:2: write a time of at most 15m", "subjects:3: write a new name",
-		"subjects:4: no folder or file matches moved", "subjects:5: write a new name")
+		"subjects:4: write a new name", "subjects:5: write a new name")
+	_, err = parseParts(strings.ReplaceAll("a b c d e f g h i j k ", " ", "/part 1m\n"))
+	inOrder(t, fmt.Sprint(err), "has 11 subjects, want at most 10")
 
 	module(t, map[string]string{
-		subjectsFile: "one 1m a\ntwo 1m a\nempty 1m a",
-		"a":          `func TestA(t *testing.T) { testplan.Subject(t, "on") }; func TestB(t *testing.T) { testplan.Subject(t, "one") }`,
-		"b":          `func TestB(t *testing.T) { testplan.Subject(t, "two") }`,
+		subjectsFile: "s/one 1m\ns/two 1m\ns/empty 1m",
+		"a":          `func TestA(t *testing.T) { testplan.Subject(t, "s") }; func TestB(t *testing.T) { testplan.Subject(t, "s/one") }`,
+		"b":          `func TestB(t *testing.T) { testplan.Subject(t, "s/two") }`,
 	})
-	expect(t, "", 2, "a.TestA: add its subject on to", "b.TestB: rename it", "the subject empty has no test")
+	expect(t, "", 2, "a.TestA: s is not in .ci/subjects", "b.TestB: rename it", "s/empty has no test")
 
-	module(t, map[string]string{subjectsFile: "one 1m a", "a": `func helper(t *testing.T) { testplan.Subject(t, "one") }
-		func TestA(t *testing.T) { t.Run("x", func(t *testing.T) { testplan.Subject(t, "one") }) }
+	module(t, map[string]string{subjectsFile: "s/one 1m", "a": `func helper(t *testing.T) { testplan.Subject(t, "s/one") }
+		func TestA(t *testing.T) { t.Run("x", func(t *testing.T) { testplan.Subject(t, "s/one") }) }
 		func TestB(t *testing.T) { testplan.Subject(t, name) }
 		func TestC(t *testing.T) { testplan.Subject(t, "core") }`})
 	expect(t, "", 2, "a_test.go:4:", "call testplan in the first statement", "a_test.go:5:", "a_test.go:6:", "a_test.go:7:")
+}
+
+// TestEveryPartIsChosen runs .ci/part for consecutive hashes. A script in the place of git makes up the commits.
+func TestEveryPartIsChosen(t *testing.T) {
+	t.Chdir("../../..")
+	testplan.DependsOn(t, ".ci")
+	text, err := os.ReadFile(subjectsFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	parts, err := parseParts(string(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	git := "#!/bin/sh\ncase $1 in rev-parse) echo \"${3%^*}\" ;; show) cat \"${2#*:}\" ;; esac\n"
+	if err := os.WriteFile(filepath.Join(dir, "git"), []byte(git), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
+	for i, part := range slices.DeleteFunc(parts, func(part string) bool { return part == upgrades }) {
+		hash := fmt.Sprintf("%07x%07x%026d", i, 16*i, 0)
+		want := fmt.Sprintf("SUBJECT=%s SEED=%d\n", part, 16*i+1)
+		if got, err := outputOf(t.Context(), ".ci/part", hash); err != nil || got != want {
+			t.Errorf("commit %s: %q, %v; want %q", hash, got, err, want)
+		}
+	}
 }
 
 // otherBuilds has the packages with tests that the normal build leaves out, and the tag that adds them.
@@ -64,7 +96,7 @@ var otherBuilds = map[string]string{
 }
 
 func TestOtherBuilds(t *testing.T) {
-	testplan.Subject(t, "tools")
+	testplan.Subject(t, "tools/support")
 	t.Chdir("../../..")
 	for dir, tag := range otherBuilds {
 		cmd := command(t.Context(), "go", "test", "-tags="+tag, dir)
@@ -87,8 +119,8 @@ func TestEveryTestIsReached(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, p := range p.packages {
-		for name, subject := range p.tests {
-			if subject == manual && name != "TestIdleCost" && name != "TestCostOfPipelineScreen" && !strings.HasPrefix(name, "TestRelease") {
+		for name, part := range p.tests {
+			if part == manual && name != "TestIdleCost" && name != "TestCostOfPipelineScreen" && !strings.HasPrefix(name, "TestRelease") {
 				t.Errorf("%s.%s is manual; give it a subject, unless it needs root, hours or a quiet machine", p.ImportPath, name)
 			}
 		}

@@ -25,21 +25,14 @@ type runner struct {
 
 // runSteps runs one step after another. A failed test does not stop the later steps.
 func (r *runner) runSteps(ctx context.Context, steps []step) {
-	b := budget{limit: r.within}
 	for _, s := range steps {
-		if !b.allows(s.subject) {
-			r.results.leftOut = append(r.results.leftOut, s.name)
-			continue
-		}
 		fmt.Fprintf(r.out, "== %s\n", s.name)
 		start := time.Now()
 		if err := errors.Join(r.runStep(ctx, s), context.Cause(ctx)); err != nil {
 			r.results.fail(s.name + ": " + err.Error())
 			return
 		}
-		took := time.Since(start)
-		b.expected, b.used = b.expected+s.takes, b.used+took
-		fmt.Fprintf(r.out, "== %s took %v\n", s.name, took.Round(time.Second))
+		fmt.Fprintf(r.out, "== %s took %v\n", s.name, time.Since(start).Round(time.Second))
 	}
 }
 
@@ -76,8 +69,8 @@ func (r *runner) runStep(ctx context.Context, s step) error {
 // excludes reports whether the plan leaves a test to another run.
 func (s step) excludes(t *test) bool {
 	for _, p := range s.packages {
-		if subject := p.tests[t.name]; p.ImportPath == t.pkg && subject != "" {
-			return subject == manual || s.name == core && subject != core
+		if part := p.tests[t.name]; p.ImportPath == t.pkg && part != "" {
+			return part == manual || s.name == core && part != core
 		}
 	}
 	return false
@@ -96,7 +89,7 @@ func (r *runner) testArgs(s step, paths []string) ([]string, error) {
 	if r.cover == "" {
 		return args, nil
 	}
-	dir, err := filepath.Abs(filepath.Join(r.cover, s.name))
+	dir, err := filepath.Abs(filepath.Join(r.cover, strings.ReplaceAll(s.name, "/", "-")))
 	if err != nil {
 		return nil, err
 	}

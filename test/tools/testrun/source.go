@@ -20,7 +20,7 @@ type pkg struct {
 	Module                                    struct{ Path string }
 	TestGoFiles, XTestGoFiles, IgnoredGoFiles []string
 
-	tests     map[string]string // the subject of each top-level test, or core, or manual
+	tests     map[string]string // the part of each top-level test, or core, or manual
 	testBytes int               // of the source of its tests
 }
 
@@ -68,20 +68,20 @@ func (p *pkg) readTests(name string) error {
 		if f, ok := node.(*ast.FuncDecl); ok && f.Recv == nil && testName.MatchString(f.Name.Name) && f.Name.Name != "TestMain" {
 			test, p.tests[f.Name.Name] = f, core
 		}
-		switch subject, marks := subjectOf(node); {
+		switch part, marks := partOf(node); {
 		case !marks:
-		case subject != "" && test != nil && len(test.Body.List) > 0 && test.Body.List[0].Pos() == node.Pos():
-			p.tests[test.Name.Name] = subject
+		case part != "" && test != nil && len(test.Body.List) > 0 && test.Body.List[0].Pos() == node.Pos():
+			p.tests[test.Name.Name] = part
 		default:
 			problems = append(problems, fmt.Errorf(
-				"%s: call testplan in the first statement of a top-level test, with the subject's name in quotes", files.Position(node.Pos())))
+				"%s: call testplan in the first statement of a top-level test, with the part's name in quotes", files.Position(node.Pos())))
 		}
 	}
 	return errors.Join(problems...)
 }
 
-// subjectOf reports whether a node calls testplan.Subject or testplan.Manual. The subject is "" if it cannot be read.
-func subjectOf(node ast.Node) (subject string, marks bool) {
+// partOf reports whether a node calls testplan.Subject or testplan.Manual. The part is "" if it cannot be read.
+func partOf(node ast.Node) (part string, marks bool) {
 	call, ok := node.(*ast.CallExpr)
 	if !ok || len(call.Args) < 2 {
 		return "", false
@@ -97,7 +97,7 @@ func subjectOf(node ast.Node) (subject string, marks bool) {
 		return manual, true
 	}
 	if name, ok := call.Args[1].(*ast.BasicLit); ok && name.Value != `"`+core+`"` {
-		subject = strings.Trim(name.Value, `"`)
+		part = strings.Trim(name.Value, `"`)
 	}
-	return subject, function.Sel.Name == "Subject"
+	return part, function.Sel.Name == "Subject"
 }

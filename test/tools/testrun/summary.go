@@ -17,7 +17,6 @@ type results struct {
 	tests    []*test
 	packages []*test  // that have run tests; these have no name
 	problems []string // failures that belong to no single test
-	leftOut  []string // subjects for which no time was left
 }
 
 func (r *results) addPackage(path string, seconds float64) {
@@ -31,9 +30,6 @@ func (r *results) summarize(out io.Writer, o options, took time.Duration) bool {
 	r.printPackages(out)
 	r.printSlowest(out)
 	r.printSkipped(out, o.strict)
-	if len(r.leftOut) > 0 {
-		fmt.Fprintf(out, "\nNo time was left for: make test SUBJECT='%s'\n", strings.Join(r.leftOut, " "))
-	}
 	var failures []string
 	for _, t := range r.tests {
 		if t.outcome == "fail" && !t.childFailed {
@@ -41,7 +37,7 @@ func (r *results) summarize(out io.Writer, o options, took time.Duration) bool {
 		}
 	}
 	failures = append(failures, r.problems...)
-	if len(failures) == 0 && len(r.tests) == 0 && len(r.leftOut) == 0 {
+	if len(failures) == 0 && len(r.tests) == 0 {
 		failures = []string{"no test ran"}
 	}
 	if len(failures) > 0 {
