@@ -20,7 +20,7 @@ func TestFaultAPIBadRequest(t *testing.T) {
 		Answer:  "nothing: the client has to be mended; `lanternist status` counts nothing of it",
 	})
 	w := newWorld(t, nil)
-	w.docs.get = anything
+	w.docs.OnGet = anything
 	before := w.journal.Head()
 	sent := 0
 	for _, c := range []struct {

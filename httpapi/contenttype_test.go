@@ -11,7 +11,7 @@ import (
 
 func TestContentType(t *testing.T) {
 	w := newWorld(t, nil)
-	w.cache.advance(0x20, 9)
+	w.cache.Advance(0x20, 9)
 	const body = `{"token":"0/20"}`
 	for kind, status := range map[string]int{
 		"": 200, "application/json": 200, "application/json; charset=utf-8": 200, "application/vnd.shop+json": 200,

@@ -24,9 +24,9 @@ func asks(origin string, more ...string) []string {
 
 func TestPagesOfListedOrigins(t *testing.T) {
 	w := newWorld(t, func(cfg *route.Config, _ *Parts) { cfg.Token, cfg.CORS = "s3cret", []string{listed} })
-	w.docs.get = anything
-	w.cache.rebuild = func(context.Context, projectors.Progress) error { return nil }
-	w.search.rebuild = w.cache.rebuild
+	w.docs.OnGet = anything
+	w.cache.OnRebuild = func(context.Context, projectors.Progress) error { return nil }
+	w.search.OnRebuild = w.cache.OnRebuild
 	const rebuild = "/v1/views/orders/rebuild"
 	preflight := []string{"Access-Control-Request-Method", "POST", "Access-Control-Request-Headers", "authorization,content-type"}
 	token := []string{"Authorization", "Bearer s3cret"}
@@ -81,7 +81,7 @@ func TestPagesFollowEvents(t *testing.T) {
 // TestPagesOfAllOriginsOnlyRead: "*" names no origin, so requests that change something stay refused.
 func TestPagesOfAllOriginsOnlyRead(t *testing.T) {
 	w := newWorld(t, func(cfg *route.Config, _ *Parts) { cfg.CORS = []string{"*"} })
-	w.docs.get = anything
+	w.docs.OnGet = anything
 	w.get("/v1/views/orders/1", asks(other)...).want(t, 200).header(t, "Access-Control-Allow-Origin", "*")
 	w.do(http.MethodOptions, "/v1/views/orders/1", asks(other, "Access-Control-Request-Method", "GET")...).want(t, 204).header(t, "Access-Control-Allow-Methods", "GET, HEAD")
 	w.do(http.MethodPost, "/v1/views/orders/rebuild", asks(other)...).want(t, 403)

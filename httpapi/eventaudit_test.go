@@ -19,14 +19,15 @@ import (
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/journal/segments"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
 // newAuditedWorld returns a world with an audit index. The status of the projector has the offset that the index has
 // reached. j is the journal; nil is the world's own.
-func newAuditedWorld(t *testing.T, j *journal.Journal) (w *world, index *audit.Index, written *projector) {
+func newAuditedWorld(t *testing.T, j *journal.Journal) (w *world, index *audit.Index, written *apitest.Projector) {
 	t.Helper()
-	written = newProjector("audit")
+	written = apitest.NewProjector("audit")
 	w = newWorld(t, func(_ *route.Config, p *Parts) {
 		cluster := devstack.Elasticsearch(t)
 		client, err := search.NewClient(search.Config{URLs: []string{cluster.URL()}, Prefix: cluster.Prefix()})
@@ -39,13 +40,6 @@ func newAuditedWorld(t *testing.T, j *journal.Journal) (w *world, index *audit.I
 		p.Audit = &Audit{Index: index, Projector: written}
 	})
 	return w, index, written
-}
-
-// reached sets the offset in the projector's status.
-func (p *projector) reached(offset event.Offset) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.status.Offset = offset
 }
 
 // Pages come from the audit index up to the offset that it has reached, and then from the journal. Their events are
@@ -64,7 +58,7 @@ func TestAuditedEvents(t *testing.T) {
 	events, err := stream.NewReader(w.journal, stream.Span{Last: places[5]}, stream.Filter{}).Read(t.Context(), stream.Bounds{})
 	must(t, err)
 	must(t, index.Handle(t.Context(), events))
-	written.reached(places[5])
+	written.SetOffset(places[5])
 
 	// read reads all pages of a query, and returns the source of each event.
 	read := func(query string) (all, sources []string) {
@@ -117,7 +111,7 @@ func TestAuditedEventsOfLongAgo(t *testing.T) {
 	t.Parallel()
 	engine, err := segments.Open(filepath.Join(t.TempDir(), "short"), segments.Config{SegmentSize: 1 << 20}, quiet)
 	must(t, err)
-	table := *ordersSchema
+	table := *apitest.OrdersSchema
 	table.ID = 1
 	short, err := journal.Open(t.Context(), engine, oneTable{&table}, journal.Config{Retention: journal.Retention{Size: 1 << 20}}, quiet)
 	must(t, err)
@@ -138,7 +132,7 @@ func TestAuditedEventsOfLongAgo(t *testing.T) {
 		events, err := stream.NewReader(short, stream.Span{After: offset - 1, Last: offset}, stream.Filter{}).Read(t.Context(), stream.Bounds{})
 		must(t, err)
 		must(t, index.Handle(t.Context(), events))
-		written.reached(offset)
+		written.SetOffset(offset)
 	}
 	const old = "/v1/events?to=2026-11-20T23:05:30Z" // the first one committed before that
 	w.get(old).want(t, 410)

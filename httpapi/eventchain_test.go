@@ -11,12 +11,13 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/test/apitest"
 )
 
 // caused appends the n-th transaction, which has a context and one event. It returns the event.
 func caused(t *testing.T, w *world, n int, context string) said {
 	t.Helper()
-	schema, err := w.registry.Register(t.Context(), ordersSchema)
+	schema, err := w.registry.Register(t.Context(), apitest.OrdersSchema)
 	must(t, err)
 	id := fmt.Sprint(n)
 	tx := event.Transaction{

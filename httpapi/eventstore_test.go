@@ -127,7 +127,7 @@ func TestStreams(t *testing.T) {
 func TestAppendAndProject(t *testing.T) {
 	w := newStoreWorld(t)
 	const body = `{"events": [{"type": "order.placed"}]}`
-	w.docs.get = func(id string) (query.Document, error) {
+	w.docs.OnGet = func(id string) (query.Document, error) {
 		if progress, _ := w.cache.Watermark(); progress.LSN == 0 {
 			t.Error("the document was read before the view had applied the events")
 		}
@@ -141,7 +141,7 @@ func TestAppendAndProject(t *testing.T) {
 	if !strings.Contains(string(late.body), `"version":1`) || !strings.Contains(string(late.body), `"status":504`) {
 		t.Errorf("a view that does not come so far: %s", late.body)
 	}
-	w.source.answer = func() { w.cache.advance(1<<62, 7) }
+	w.source.OnRequest = func() { w.cache.Advance(1<<62, 7) }
 	shown := w.post("/v1/streams/order-42?project=orders", body).want(t, 200)
 	if !strings.Contains(string(shown.body), `"document":{"id":"42","version":7,"document":{"status":"placed"}}`) {
 		t.Errorf("%s", shown.body)

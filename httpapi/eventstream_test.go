@@ -21,6 +21,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -180,7 +181,7 @@ func TestEventStreamIsResumed(t *testing.T) {
 // A client that does not read is cut off. It can resume, so it loses no events.
 func TestSlowClientIsCutOff(t *testing.T) {
 	w := newWorld(t, func(c *route.Config, _ *Parts) { c.StreamStall = 50 * time.Millisecond })
-	schema, err := w.registry.Register(t.Context(), ordersSchema)
+	schema, err := w.registry.Register(t.Context(), apitest.OrdersSchema)
 	must(t, err)
 	large := strings.Repeat("x", 128<<10)
 	const events = 100

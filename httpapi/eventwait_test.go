@@ -19,7 +19,7 @@ func TestWaitForEvent(t *testing.T) {
 	fourth := envelopeOf(t, all[3])
 	path := "/v1/events/wait?projector=orders.cache&event_id=" + url.QueryEscape(fourth.ID)
 
-	w.cache.advance(0x1030, fourth.Place.Offset-1)
+	w.cache.Advance(0x1030, fourth.Place.Offset-1)
 	late := w.get(path+"&wait=1ms").want(t, 504).header(t, "Retry-After", "1").problem(t)
 	if late.Reached != "0/1030@"+epoch || late.Wanted != "0/2000@"+epoch || !strings.Contains(late.Detail, fmt.Sprint(uint64(fourth.Place.Offset-1))) {
 		t.Errorf("got %+v", late)
@@ -32,12 +32,12 @@ func TestWaitForEvent(t *testing.T) {
 		}
 		return nil
 	})
-	w.cache.advance(0x2030, fourth.Place.Offset+2)
+	w.cache.Advance(0x2030, fourth.Place.Offset+2)
 	if got := <-answers; got.EventID != fourth.ID || got.EventType != "orders.created" || got.Offset != fourth.Place.String() || got.Position != "0/2030@"+epoch {
 		t.Errorf("got %+v", got)
 	}
 
-	w.cache.status.State = projectors.StateStopped
+	w.cache.Reported.State = projectors.StateStopped
 	last := envelopeOf(t, all[8])
 	w.get("/v1/events/wait?wait=1ms&projector=orders.cache&event_id="+last.ID).want(t, 503)
 }
@@ -46,7 +46,7 @@ func TestWaitForEvent(t *testing.T) {
 func TestWaitForEventToCome(t *testing.T) {
 	w := newWorld(t, nil)
 	appendOrders(t, w, 1)
-	w.cache.advance(0xffff, event.NewOffset(1000, 0))
+	w.cache.Advance(0xffff, event.NewOffset(1000, 0))
 	const path = "/v1/events/wait?from=0&projector=orders.cache&correlation_id=request-2&type=orders.created&wait="
 	if p := w.get(path+"1ms").want(t, 504).problem(t); !strings.Contains(p.Detail, "has not come") {
 		t.Errorf("got %+v", p)

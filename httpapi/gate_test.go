@@ -22,6 +22,7 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/test/accesstest"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/test/openapitest"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -36,8 +37,8 @@ type guarded struct {
 func newGuarded(t *testing.T, level slog.Level, change func(*route.Config), more ...func(*Parts)) *guarded {
 	t.Helper()
 	g := &guarded{world: &world{
-		t: t, source: &source{}, cache: newProjector("orders.cache"), search: newProjector("orders.search"),
-		docs: &documents{get: anything}, index: &searcher{},
+		t: t, source: &apitest.Source{}, cache: apitest.NewProjector("orders.cache"), search: apitest.NewProjector("orders.search"),
+		docs: &apitest.Documents{OnGet: anything}, index: &apitest.Searcher{},
 	}}
 	cfg, parts := route.Config{Epoch: epoch, Token: accesstest.Secret + accesstest.Token, Access: &g.keys, Wait: longWait}, g.parts()
 	if change != nil {
@@ -77,7 +78,7 @@ func (r reply) shows(t *testing.T, text string, hidden ...string) reply {
 
 func TestCredentialsAreChecked(t *testing.T) {
 	g := newGuarded(t, slog.LevelDebug, func(cfg *route.Config) { cfg.Token, cfg.Listen = "", ":8080" }, func(parts *Parts) {
-		parts.Views[1].Definition = compile(t, strings.Replace(searchedYAML, "searched", "payroll", 1))
+		parts.Views[1].Definition = apitest.Compile(t, strings.Replace(apitest.SearchedYAML, "searched", "payroll", 1))
 	})
 	for _, header := range []string{"", "Bearer", "Bearer  ", "Basic " + accesstest.Secret + "admin", accesstest.Secret + "admin", accesstest.Authorization(accesstest.Token)} {
 		if got := g.get("/v1/status", "Authorization", header).want(t, 401); !got.Close {
@@ -126,7 +127,7 @@ func TestWhoami(t *testing.T) {
 func TestReasonsNeedMonitor(t *testing.T) {
 	g := newGuarded(t, slog.LevelError, func(cfg *route.Config) { cfg.Token, cfg.Listen = "", "127.0.0.1:0" },
 		func(parts *Parts) { parts.Disks = func() []disk.Waiting { return []disk.Waiting{{Store: "journal"}} } })
-	g.cache.status.State = projectors.StateStopped
+	g.cache.Reported.State = projectors.StateStopped
 	for _, caller := range []string{accesstest.None, accesstest.Claims, "read:searched"} {
 		g.get(route.ReadyPath, sentBy(caller)...).want(t, 503).shows(t, "not ready", "orders")
 		g.get(route.HealthPath, sentBy(caller)...).want(t, 200).shows(t, "waiting for a disk", "journal")
@@ -184,7 +185,7 @@ func TestCallersAreLimited(t *testing.T) {
 	}
 
 	g.keys.Edit(func(p *access.Principal) error { p.Limits = access.Limits{Concurrent: 1}; return nil })
-	g.docs.get = func(id string) (query.Document, error) {
+	g.docs.OnGet = func(id string) (query.Document, error) {
 		if got := g.get(route.WhoamiPath, sentBy("read")...); got.StatusCode != http.StatusTooManyRequests {
 			t.Errorf("a second request at once: %d", got.StatusCode)
 		}

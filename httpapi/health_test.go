@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/sink"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/views/query"
 )
 
@@ -42,7 +43,7 @@ func TestReadyMeansThatEveryViewCanBeRead(t *testing.T) {
 			parts.Views[0].Added = c.added
 		})
 		c.cache.Projector, c.cache.View, c.cache.Sink = "orders.cache", "orders", "cache"
-		w.cache.status = c.cache
+		w.cache.Reported = c.cache
 		want := 200
 		if c.reason != "" {
 			want = 503
@@ -91,7 +92,7 @@ func TestReadyForReads(t *testing.T) {
 	var silent []string
 	everyProjector := func(w *world, state projectors.State, generation int) {
 		for _, p := range w.server.views.Projectors() {
-			status := &p.(*projector).status
+			status := &p.(*apitest.Projector).Reported
 			status.State, status.Generation = state, generation
 		}
 	}
@@ -100,11 +101,11 @@ func TestReadyForReads(t *testing.T) {
 		plain, reads int
 	}{
 		"no fault":           {func(*world) {}, 200, 200},
-		"one view is paused": {func(w *world) { w.cache.status.State = projectors.StatePaused }, 503, 200},
-		"one view is built":  {func(w *world) { w.cache.status.Generation = 0 }, 503, 200},
+		"one view is paused": {func(w *world) { w.cache.Reported.State = projectors.StatePaused }, 503, 200},
+		"one view is built":  {func(w *world) { w.cache.Reported.Generation = 0 }, 503, 200},
 		"all views stopped":  {func(w *world) { everyProjector(w, projectors.StateStopped, 1) }, 503, 200},
 		"first load":         {func(w *world) { everyProjector(w, projectors.StateWaiting, 0) }, 503, 503},
-		"source is down":     {func(w *world) { w.source.mu.Lock(); defer w.source.mu.Unlock(); w.source.stats = cdc.Stats{} }, 200, 200},
+		"source is down":     {func(w *world) { w.source.Mu.Lock(); defer w.source.Mu.Unlock(); w.source.Reported = cdc.Stats{} }, 200, 200},
 		"one sink is down":   {func(*world) { silent = []string{"cache"} }, 503, 200},
 		"all sinks are down": {func(*world) { silent = []string{"cache", "search"} }, 503, 503},
 		"daemon stops":       {func(w *world) { w.server.Drain() }, 200, 503},
@@ -124,7 +125,7 @@ func TestReadyForReads(t *testing.T) {
 					return all
 				}
 			})
-			w.search.status.Sink = "search"
+			w.search.Reported.Sink = "search"
 			c.fault(w)
 			w.get("/readyz").want(t, c.plain)
 			w.get("/readyz?for=reads").want(t, c.reads)
@@ -141,7 +142,7 @@ func TestReadyForSomethingElse(t *testing.T) {
 // Readers of a view without documents are told why it has none.
 func TestViewWithoutDocuments(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = func(string) (query.Document, error) { return query.Document{}, query.ErrUnavailable }
+	w.docs.OnGet = func(string) (query.Document, error) { return query.Document{}, query.ErrUnavailable }
 	for _, c := range []struct {
 		status projectors.Status
 		want   string
@@ -150,7 +151,7 @@ func TestViewWithoutDocuments(t *testing.T) {
 		{projectors.Status{State: projectors.StateStopped, Error: "no handler for type [keywrod]", Hint: "correct the view"},
 			"view orders cannot be built: no handler for type [keywrod]; correct the view"},
 	} {
-		w.cache.status = c.status
+		w.cache.Reported = c.status
 		if answer := w.get("/v1/views/orders/1").want(t, 503); !strings.Contains(string(answer.body), c.want) {
 			t.Errorf("answer %s, want %s", answer.body, c.want)
 		}
@@ -166,9 +167,9 @@ func TestMetricsOfASourceThatIsAway(t *testing.T) {
 		{cdc.Stats{Connected: true, Keepalive: cdc.Keepalive{Time: time.Now().Add(time.Hour)}}, []string{"lanternist_source_connected 1", "lanternist_source_silent_seconds 0\n"}},
 		{cdc.Stats{}, []string{"lanternist_source_connected 0"}},
 	} {
-		w.source.mu.Lock()
-		w.source.stats = c.stats
-		w.source.mu.Unlock()
+		w.source.Mu.Lock()
+		w.source.Reported = c.stats
+		w.source.Mu.Unlock()
 		metrics := string(w.get("/metrics").want(t, 200).body)
 		for _, want := range c.want {
 			if !strings.Contains(metrics, want) {
@@ -187,7 +188,7 @@ func TestAnErrorOfTheSinkIsNotThatOfAView(t *testing.T) {
 			return []projectors.SinkStatus{{Sink: "cache", Circuit: sink.CircuitStatus{State: sink.CircuitOpen, Reads: sink.CircuitClosed, Error: shared}}}
 		}
 	})
-	w.cache.status.State, w.cache.status.Error = projectors.StateRetrying, shared
+	w.cache.Reported.State, w.cache.Reported.Error = projectors.StateRetrying, shared
 	status := into[wire.Status](t, w.get("/v1/status").want(t, 200))
 	if status.Sinks[0].Circuit.Error != shared {
 		t.Errorf("the sink's error: %q", status.Sinks[0].Circuit.Error)

@@ -122,15 +122,15 @@ func TestJobsAreShown(t *testing.T) {
 	load.Store(&wire.LoadStatus{Loading: true, Rows: 40, Total: 160})
 	w := newWorld(t, func(_ *route.Config, p *Parts) { p.Load = func() wire.LoadStatus { return *load.Load() } })
 	leave := make(chan struct{})
-	w.cache.rebuild = func(_ context.Context, progress projectors.Progress) error {
-		w.cache.mu.Lock()
-		w.cache.status.Build = &projectors.BuildProgress{Done: 3, Total: 4}
-		w.cache.mu.Unlock()
+	w.cache.OnRebuild = func(_ context.Context, progress projectors.Progress) error {
+		w.cache.Mu.Lock()
+		w.cache.Reported.Build = &projectors.BuildProgress{Done: 3, Total: 4}
+		w.cache.Mu.Unlock()
 		progress(3, 4)
 		<-leave
-		w.cache.mu.Lock()
-		defer w.cache.mu.Unlock()
-		w.cache.status.Build = nil
+		w.cache.Mu.Lock()
+		defer w.cache.Mu.Unlock()
+		w.cache.Reported.Build = nil
 		return nil
 	}
 	w.do(http.MethodPost, "/v1/views/orders/rebuild?sink=cache").want(t, 202)
@@ -168,9 +168,9 @@ func TestJobsAreShown(t *testing.T) {
 	close(leave)
 	load.Store(&wire.LoadStatus{Rows: 40, Total: 160})
 	jobs("rebuild orders done 3/4 documents 75%", "load tables done 40/160 rows 25%")
-	w.cache.mu.Lock() // a generation that is built without having been asked for
-	w.cache.status.Build = &projectors.BuildProgress{Done: 1, Total: 2}
-	w.cache.mu.Unlock()
+	w.cache.Mu.Lock() // a generation that is built without having been asked for
+	w.cache.Reported.Build = &projectors.BuildProgress{Done: 1, Total: 2}
+	w.cache.Mu.Unlock()
 	jobs("rebuild orders done 3/4 documents 75%", "load tables done 40/160 rows 25%", "build orders.cache running 1/2 documents 50%")
 	if metrics = string(w.get("/metrics").body); !strings.Contains(metrics, `lanternist_job_running{kind="rebuild",subject="orders"} 0`+"\n") {
 		t.Error("the rebuild runs for the metrics")

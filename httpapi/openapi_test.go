@@ -16,6 +16,7 @@ import (
 
 	"github.com/lanternist/lanternist/eventstore/process/inspect"
 	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/test/openapitest"
 )
 
@@ -84,7 +85,7 @@ func TestLockConflictIsDescribed(t *testing.T) {
 }
 
 func TestUndescribedAnswersAreFound(t *testing.T) {
-	document := describedAPI(t, (&world{t: t, source: &source{}, cache: newProjector("a"), search: newProjector("b")}).parts())
+	document := describedAPI(t, (&world{t: t, source: &apitest.Source{}, cache: apitest.NewProjector("a"), search: apitest.NewProjector("b")}).parts())
 	for _, c := range []struct {
 		status     int
 		kind, body string

@@ -157,9 +157,9 @@ func TestEveryParameter(t *testing.T) {
 	must(t, err)
 	w := newWorld(t, func(_ *route.Config, parts *Parts) { parts.Consumers = set })
 	appendOrders(t, w, 2)
-	w.docs.get = anything
-	w.docs.lookup = func(string, string, string, int) (query.Page, error) { return query.Page{}, nil }
-	w.index.search = func(query.Query) (*query.Result, error) { return &query.Result{}, nil }
+	w.docs.OnGet = anything
+	w.docs.OnLookup = func(string, string, string, int) (query.Page, error) { return query.Page{}, nil }
+	w.index.OnSearch = func(query.Query) (*query.Result, error) { return &query.Result{}, nil }
 	api := into[described](t, w.get("/openapi.json").want(t, 200))
 	ran, used := 0, map[string]bool{}
 	for path, operations := range api.Paths {
@@ -300,7 +300,7 @@ func (r parameterRequest) send(query url.Values) (int, string) {
 func TestQueryForms(t *testing.T) {
 	w := newWorld(t, nil)
 	var asked query.Query
-	w.index.search = func(q query.Query) (*query.Result, error) {
+	w.index.OnSearch = func(q query.Query) (*query.Result, error) {
 		asked = q
 		return &query.Result{}, nil
 	}
@@ -336,9 +336,9 @@ func TestQueryForms(t *testing.T) {
 // TestTokensOfShells sends tokens as shells and programs send them.
 func TestTokensOfShells(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = anything
-	w.docs.lookup = func(string, string, string, int) (query.Page, error) { return query.Page{}, nil }
-	w.cache.advance(0x20, 9)
+	w.docs.OnGet = anything
+	w.docs.OnLookup = func(string, string, string, int) (query.Page, error) { return query.Page{}, nil }
+	w.cache.Advance(0x20, 9)
 	for query, status := range map[string]int{
 		"after=0/20":                      200,
 		"after=%200/20%0A":                200, // as psql prints it without -A

@@ -13,7 +13,7 @@ import (
 
 func TestPrefixOfAProxy(t *testing.T) {
 	w := newWorld(t, func(cfg *route.Config, _ *Parts) { cfg.Prefix = "/lanternist" })
-	w.docs.get = func(id string) (query.Document, error) {
+	w.docs.OnGet = func(id string) (query.Document, error) {
 		if id != "a/b" {
 			return query.Document{}, query.ErrNotFound
 		}
@@ -22,8 +22,8 @@ func TestPrefixOfAProxy(t *testing.T) {
 	w.get("/v1/views/orders/a%2Fb").want(t, 200)
 	w.get("/lanternist/v1/views/orders/a%2Fb").want(t, 200)
 	w.get("/lanternistv1/views/orders/a%2Fb").want(t, 404)
-	w.cache.rebuild = func(context.Context, projectors.Progress) error { return nil }
-	w.search.rebuild = w.cache.rebuild
+	w.cache.OnRebuild = func(context.Context, projectors.Progress) error { return nil }
+	w.search.OnRebuild = w.cache.OnRebuild
 	w.do(http.MethodPost, "/v1/views/orders/rebuild", "X-Forwarded-Prefix", "/elsewhere").want(t, 202).header(t, "Location", "/lanternist/v1/views/orders/rebuild")
 	described := into[struct{ Servers []struct{ URL string } }](t, w.get("/openapi.json").want(t, 200))
 	if len(described.Servers) != 1 || described.Servers[0].URL != "/lanternist" {

@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -23,7 +24,7 @@ func (ordersDesigner) Compile(ctx context.Context, text string) (*views.View, er
 	if err != nil {
 		return nil, err
 	}
-	compiled, err := views.CompileContext(ctx, defs, []*row.Schema{ordersSchema})
+	compiled, err := views.CompileContext(ctx, defs, []*row.Schema{apitest.OrdersSchema})
 	if err != nil {
 		return nil, err
 	}
@@ -34,7 +35,7 @@ func (ordersDesigner) Compile(ctx context.Context, text string) (*views.View, er
 func previewer(t *testing.T, timeout time.Duration) *designRoutes {
 	w := newWorld(t, nil)
 	m := w.server.mirror
-	schema, err := w.registry.Register(t.Context(), ordersSchema)
+	schema, err := w.registry.Register(t.Context(), apitest.OrdersSchema)
 	must(t, err)
 	var rows []row.Row
 	for i := 1; i <= 50; i++ {

@@ -56,7 +56,7 @@ func TestRedrive(t *testing.T) {
 	ids := parkMany(t, w, "orders.search", 250)
 	parkMany(t, w, "orders.cache", 1)
 	var tried []string
-	w.search.redrive = func(ctx context.Context, letters []deadletter.Letter) error {
+	w.search.OnRedrive = func(ctx context.Context, letters []deadletter.Letter) error {
 		for _, l := range letters {
 			tried = append(tried, l.DocumentID)
 			l.Offset, l.Last, l.Time, l.Attempts = 1000+l.Offset, time.Time{}, time.Time{}, 3
@@ -90,7 +90,7 @@ func TestRedrive(t *testing.T) {
 	// A letter that is selected by its id stays if its projector is not running.
 	var other string
 	must(t, w.letters.List(t.Context(), deadletter.Filter{Projector: "orders.cache"}, func(l deadletter.Letter) error { other = l.ID; return nil }))
-	w.cache.redrive = func(context.Context, []deadletter.Letter) error { return projectors.ErrNotRunning }
+	w.cache.OnRedrive = func(context.Context, []deadletter.Letter) error { return projectors.ErrNotRunning }
 	w.do(http.MethodPost, "/v1/deadletters/"+other+"/redrive").want(t, 202)
 	if work := lettersDone(t, w, redrivePath); work.State != "failed" || !strings.Contains(work.Error, "lanternist status") || w.letters.Count("orders.cache") != 1 {
 		t.Errorf("%+v", work)
@@ -106,7 +106,7 @@ func TestRedriveAfterTheClockWasSetBack(t *testing.T) {
 		}))
 	}
 	var tried []string
-	w.search.redrive = func(ctx context.Context, letters []deadletter.Letter) error {
+	w.search.OnRedrive = func(ctx context.Context, letters []deadletter.Letter) error {
 		for _, l := range letters {
 			tried = append(tried, l.DocumentID)
 			l.Offset += 1000
@@ -142,7 +142,7 @@ func TestRedriveOfADamagedLetter(t *testing.T) {
 		damaged = true
 		return w.control.Put(t.Context(), key, []byte(`{"id":`))
 	}))
-	w.search.redrive = func(ctx context.Context, letters []deadletter.Letter) error {
+	w.search.OnRedrive = func(ctx context.Context, letters []deadletter.Letter) error {
 		for _, l := range letters {
 			if l.Class != deadletter.Damaged {
 				must(t, w.letters.Resolve(ctx, l.Projector, l.DocumentID, l.Offset))
@@ -224,7 +224,7 @@ func TestFaultBadLetterRequests(t *testing.T) {
 		}
 	}
 	// Letters that cannot be tried stay, and the error names their projectors.
-	w.search.redrive = func(ctx context.Context, letters []deadletter.Letter) error {
+	w.search.OnRedrive = func(ctx context.Context, letters []deadletter.Letter) error {
 		for _, l := range letters {
 			must(t, w.letters.Resolve(ctx, l.Projector, l.DocumentID, l.Offset))
 		}
@@ -295,7 +295,7 @@ func TestRedriveCountsReleasedLetters(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, nil)
 	parkMany(t, w, "orders.search", 250)
-	w.search.redrive = func(ctx context.Context, _ []deadletter.Letter) error {
+	w.search.OnRedrive = func(ctx context.Context, _ []deadletter.Letter) error {
 		for i := range 240 {
 			must(t, w.letters.Resolve(ctx, "orders.search", fmt.Sprint(i+1), event.Offset(i+1)))
 		}

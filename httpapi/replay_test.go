@@ -21,6 +21,7 @@ import (
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/journal/segments"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -48,7 +49,7 @@ func TestReplay(t *testing.T) {
 
 	progressed, leave := make(chan projectors.ReplayRange), make(chan error)
 	result := projectors.ReplayResult{To: w.journal.Head().Offset, Batches: 2, BatchesTotal: 3, Events: 6, Touching: 5, Documents: 3, Deleted: 1, Parked: 1}
-	w.cache.replay = func(ctx context.Context, what projectors.ReplayRange, progress func(projectors.ReplayResult)) (projectors.ReplayResult, error) {
+	w.cache.OnReplay = func(ctx context.Context, what projectors.ReplayRange, progress func(projectors.ReplayResult)) (projectors.ReplayResult, error) {
 		progress(result)
 		progressed <- what
 		select {
@@ -95,7 +96,7 @@ func TestReplayRange(t *testing.T) {
 	w := newWorld(t, nil)
 	appendOrders(t, w, 3) // committed at 0/1000, 0/2000, 0/3000, at 23:05:12, 23:06:12, 23:07:12
 	asked := make(chan projectors.ReplayRange, 1)
-	w.cache.replay = func(_ context.Context, what projectors.ReplayRange, _ func(projectors.ReplayResult)) (projectors.ReplayResult, error) {
+	w.cache.OnReplay = func(_ context.Context, what projectors.ReplayRange, _ func(projectors.ReplayResult)) (projectors.ReplayResult, error) {
 		asked <- what
 		return projectors.ReplayResult{}, nil
 	}
@@ -170,7 +171,7 @@ func TestReplayOfTrimmedRange(t *testing.T) {
 	must(t, err)
 	t.Cleanup(func() { must(t, short.Close()) })
 	w := newWorld(t, func(_ *route.Config, p *Parts) { p.Journal = short })
-	schema, err := registry.Register(t.Context(), ordersSchema)
+	schema, err := registry.Register(t.Context(), apitest.OrdersSchema)
 	must(t, err)
 	big := strings.Repeat("x", 64<<10)
 	for n := 1; short.First() <= 3; n++ {
@@ -186,7 +187,7 @@ func TestReplayOfTrimmedRange(t *testing.T) {
 	if err != nil || !found || oldest.Offset != event.NewOffset(short.First(), 0) {
 		t.Fatalf("oldest: %+v %t %v", oldest, found, err)
 	}
-	w.cache.replay = func(context.Context, projectors.ReplayRange, func(projectors.ReplayResult)) (projectors.ReplayResult, error) {
+	w.cache.OnReplay = func(context.Context, projectors.ReplayRange, func(projectors.ReplayResult)) (projectors.ReplayResult, error) {
 		return projectors.ReplayResult{}, nil
 	}
 	for _, query := range []string{

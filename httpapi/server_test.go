@@ -27,6 +27,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -68,7 +69,7 @@ func TestValidate(t *testing.T) {
 
 func TestBearerToken(t *testing.T) {
 	w := newWorld(t, func(cfg *route.Config, _ *Parts) { cfg.Token = "s3cret" })
-	w.docs.get = anything
+	w.docs.OnGet = anything
 	for _, path := range []string{"/v1/views/orders/1", "/v1/status", "/metrics", "/openapi.json", "/v1/nothing"} {
 		for _, header := range []string{"", "Bearer", "Bearer ", "Bearer wrong", "Basic s3cret", "s3cret", "Bearer s3cret2", "Bearer s3cre"} {
 			w.get(path, "Authorization", header).want(t, 401).header(t, "WWW-Authenticate", `Bearer realm="lanternist"`)
@@ -82,8 +83,8 @@ func TestBearerToken(t *testing.T) {
 
 func TestForeignPagesMayNotChangeAnything(t *testing.T) {
 	w := newWorld(t, nil)
-	w.cache.rebuild = func(context.Context, projectors.Progress) error { return nil }
-	w.search.rebuild = w.cache.rebuild
+	w.cache.OnRebuild = func(context.Context, projectors.Progress) error { return nil }
+	w.search.OnRebuild = w.cache.OnRebuild
 	w.do(http.MethodPost, "/v1/views/orders/rebuild", "Origin", "https://evil.example", "Sec-Fetch-Site", "cross-site").want(t, 403)
 	w.do(http.MethodPost, "/v1/views/orders/rebuild").want(t, 202)
 }
@@ -107,16 +108,16 @@ func TestOtherHostNamesNeedAToken(t *testing.T) {
 
 func TestPanicIsAProblem(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = func(string) (query.Document, error) { panic("bug") }
+	w.docs.OnGet = func(string) (query.Document, error) { panic("bug") }
 	w.get("/v1/views/orders/1").want(t, 500)
-	w.docs.get = anything
+	w.docs.OnGet = anything
 	w.get("/v1/views/orders/1").want(t, 200)
 }
 
 func TestRequestsInFlight(t *testing.T) {
 	w := newWorld(t, func(cfg *route.Config, _ *Parts) { cfg.MaxRequests = 1 })
 	entered, leave := make(chan struct{}), make(chan struct{})
-	w.docs.get = func(id string) (query.Document, error) {
+	w.docs.OnGet = func(id string) (query.Document, error) {
 		entered <- struct{}{}
 		<-leave
 		return anything(id)
@@ -136,7 +137,7 @@ func TestHealthAndReadiness(t *testing.T) {
 		projectors.StateRunning: 200, projectors.StateRetrying: 200, projectors.StateStarting: 503, projectors.StateWaiting: 503,
 		projectors.StateBuilding: 503, projectors.StateStopped: 503,
 	} {
-		w.cache.status.State = state
+		w.cache.Reported.State = state
 		w.get("/healthz").want(t, 200)
 		r := w.get("/readyz").want(t, status)
 		if status != 200 && !strings.Contains(string(r.body), "orders.cache is "+string(state)) {
@@ -146,15 +147,15 @@ func TestHealthAndReadiness(t *testing.T) {
 			t.Errorf("%s: ready is %v", state, ready)
 		}
 	}
-	w.cache.status.State, w.cache.status.Generation = projectors.StateRetrying, 0
+	w.cache.Reported.State, w.cache.Reported.Generation = projectors.StateRetrying, 0
 	w.get("/readyz").want(t, 503)
 }
 
 func TestStatusAndViews(t *testing.T) {
 	w := newWorld(t, nil)
 	appendOrders(t, w, 2)
-	w.cache.status.LSN = 0x2030
-	w.source.heard(0x2030)
+	w.cache.Reported.LSN = 0x2030
+	w.source.ReceiveKeepalive(0x2030)
 	r := w.get("/v1/status").want(t, 200)
 	status := into[wire.Status](t, r)
 	if status.Epoch != epoch || status.Version != "test" || status.Journal.Head != w.journal.Head().Offset || status.Journal.LSN != "0/2030" ||
@@ -174,7 +175,7 @@ func TestStatusAndViews(t *testing.T) {
 		len(list[0].Sinks) != 2 || len(list[1].Sinks) != 1 {
 		t.Errorf("got %s", r.body)
 	}
-	w.docs.get = anything
+	w.docs.OnGet = anything
 	w.get("/v1/views/orders/1").want(t, 200)
 	metrics := w.get("/metrics")
 	for _, want := range []string{
@@ -190,7 +191,7 @@ func TestRebuild(t *testing.T) {
 	w := newWorld(t, nil)
 	w.get("/v1/views/orders/rebuild").want(t, 404)
 	progressed, leave := make(chan struct{}), make(chan error)
-	w.cache.rebuild = func(ctx context.Context, progress projectors.Progress) error {
+	w.cache.OnRebuild = func(ctx context.Context, progress projectors.Progress) error {
 		progress(3, 10)
 		progressed <- struct{}{}
 		select {
@@ -200,7 +201,7 @@ func TestRebuild(t *testing.T) {
 			return context.Cause(ctx)
 		}
 	}
-	w.search.rebuild = func(context.Context, projectors.Progress) error { return nil }
+	w.search.OnRebuild = func(context.Context, projectors.Progress) error { return nil }
 	w.do(http.MethodPost, "/v1/views/orders/rebuild").want(t, 202).header(t, "Location", "/v1/views/orders/rebuild")
 	<-progressed
 	w.do(http.MethodPost, "/v1/views/orders/rebuild").want(t, 409)
@@ -242,8 +243,8 @@ func TestRebuild(t *testing.T) {
 func TestRebuildInPostgres(t *testing.T) {
 	rebuilt := make(chan struct{})
 	w := newWorld(t, func(_ *route.Config, p *Parts) {
-		postgres := newProjector("orders.postgres")
-		postgres.rebuild = func(context.Context, projectors.Progress) error {
+		postgres := apitest.NewProjector("orders.postgres")
+		postgres.OnRebuild = func(context.Context, projectors.Progress) error {
 			close(rebuilt)
 			return nil
 		}
@@ -354,7 +355,7 @@ func TestRun(t *testing.T) {
 	w := newWorld(t, func(cfg *route.Config, _ *Parts) {
 		cfg.Listen, cfg.TLSCert, cfg.TLSKey = "127.0.0.1:0", cert, key
 	})
-	w.docs.get = anything
+	w.docs.OnGet = anything
 	ctx, cancel := context.WithCancelCause(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- w.server.Run(ctx) }()

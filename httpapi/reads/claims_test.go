@@ -19,6 +19,7 @@ import (
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
@@ -42,7 +43,7 @@ func newClaimsWorld(t *testing.T, change ...func(*route.Config)) *claimsWorld {
 	w := &claimsWorld{liveWorld: newLiveWorld(t, followedInMemory, change...)}
 	s := w.server
 	var err error
-	w.table, err = w.world.registry.Register(t.Context(), ordersSchema)
+	w.table, err = w.world.registry.Register(t.Context(), apitest.OrdersSchema)
 	must(t, err)
 	must(t, s.parts.Mirror.StartLoad(w.table, nil))
 	must(t, s.parts.Mirror.FinishLoad(t.Context(), w.table.OID))
@@ -84,7 +85,7 @@ func (w *claimsWorld) member(op event.Op, id, tenant, visits string) {
 // passTo lets the view pass changes that do not concern it.
 func (w *claimsWorld) passTo(offset event.Offset) {
 	at, _ := w.Watermark()
-	w.advance(at.LSN, offset)
+	w.Advance(at.LSN, offset)
 }
 
 func (w *claimsWorld) read(caller, query string) reply {
@@ -101,9 +102,9 @@ func TestClaimsChangeDuringRead(t *testing.T) {
 	t.Parallel()
 	w := newClaimsWorld(t)
 	w.read("ada", "").want(t, 200)
-	sink := w.served.Cache.Documents.(*documents)
-	get, remove := sink.get, sync.OnceFunc(func() { w.member(event.Update, "ada", "other", "0") })
-	sink.get = func(id string) (query.Document, error) {
+	sink := w.served.Cache.Documents.(*apitest.Documents)
+	get, remove := sink.OnGet, sync.OnceFunc(func() { w.member(event.Update, "ada", "other", "0") })
+	sink.OnGet = func(id string) (query.Document, error) {
 		remove()
 		return get(id)
 	}
@@ -119,10 +120,10 @@ func TestClaimsWaitForToken(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newClaimsWorld(t)
-			w.advance(0x200, w.journal.Head().Offset)
+			w.Advance(0x200, w.journal.Head().Offset)
 			w.read("bob", "").want(t, 404)
 			w.read("bob", "?after=0/200&wait=0s").want(t, 504)
-			w.source.answer = sync.OnceFunc(func() { w.member(event.Insert, "bob", "acme", "0") })
+			w.source.OnRequest = sync.OnceFunc(func() { w.member(event.Insert, "bob", "acme", "0") })
 			read(w)
 		})
 	}
@@ -277,8 +278,8 @@ func TestUpdatedClaimsWaitForDocuments(t *testing.T) {
 	w.member(event.Update, "ada", "other", "0")
 	w.member(event.Update, "ada", "acme", "0")
 	at, _ := w.server.parts.Mirror.Progress()
-	w.advance(at.LSN-1, at.Offset-1)
+	w.Advance(at.LSN-1, at.Offset-1)
 	w.read("ada", "").want(t, 503)
-	w.advance(at.LSN, at.Offset)
+	w.Advance(at.LSN, at.Offset)
 	w.read("ada", "").want(t, 200)
 }

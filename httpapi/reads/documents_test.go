@@ -19,7 +19,7 @@ import (
 func TestETagIsOfTheDefinitionThatComposedTheDocument(t *testing.T) {
 	w := newWorld(t, nil)
 	definition := ""
-	w.docs.get = func(id string) (query.Document, error) {
+	w.docs.OnGet = func(id string) (query.Document, error) {
 		return query.Document{ID: id, Version: 77, Body: []byte(`{}`), Definition: definition}, nil
 	}
 	own := w.get("/v1/views/orders/42").want(t, 200).Header.Get("ETag")
@@ -33,14 +33,14 @@ func TestETagIsOfTheDefinitionThatComposedTheDocument(t *testing.T) {
 func TestGetDocument(t *testing.T) {
 	w := newWorld(t, nil)
 	asked := ""
-	w.docs.get = func(id string) (query.Document, error) {
+	w.docs.OnGet = func(id string) (query.Document, error) {
 		asked = id
 		if id == "none" {
 			return query.Document{}, query.ErrNotFound
 		}
 		return query.Document{ID: id, Version: 77, Body: []byte(`{"id": "42",  "total": 1.10}`)}, nil
 	}
-	w.cache.advance(0x16B3748, 99)
+	w.cache.Advance(0x16B3748, 99)
 	r := w.get("/v1/views/orders/42").want(t, 200).header(t,
 		"Content-Type", "application/json", "Lanternist-Position", "0/16B3748@"+epoch, "Lanternist-Offset", "99", "Lanternist-Version", "77")
 	if string(r.body) != `{"id": "42",  "total": 1.10}` {
@@ -82,7 +82,7 @@ func TestAnIDMaySpellAnEqualValue(t *testing.T) {
 	compiled, err := views.Compile(defs, []*row.Schema{schema})
 	must(t, err)
 	must(t, w.server.views.Put(&View{Definition: compiled[0], Cache: &CacheSink{Documents: w.docs, Projector: w.cache}}))
-	w.docs.get = func(id string) (query.Document, error) {
+	w.docs.OnGet = func(id string) (query.Document, error) {
 		if id != "42" {
 			return query.Document{}, query.ErrNotFound
 		}
@@ -95,8 +95,8 @@ func TestAnIDMaySpellAnEqualValue(t *testing.T) {
 
 func TestGetFromSearchOnlyView(t *testing.T) {
 	w := newWorld(t, nil)
-	w.search.advance(5, 3)
-	w.index.get = func(id string) (query.Hit, bool, error) {
+	w.search.Advance(5, 3)
+	w.index.OnGet = func(id string) (query.Hit, bool, error) {
 		return query.Hit{ID: id, Version: 3, Source: []byte(`{}`)}, id == "1", nil
 	}
 	w.get("/v1/views/searched/1").want(t, 200).header(t, "Lanternist-Position", "0/5@"+epoch, "Lanternist-Version", "3")
@@ -107,7 +107,7 @@ func TestGetFromSearchOnlyView(t *testing.T) {
 func TestSinkErrors(t *testing.T) {
 	w := newWorld(t, nil)
 	var fail error
-	w.docs.get = func(string) (query.Document, error) { return query.Document{}, fail }
+	w.docs.OnGet = func(string) (query.Document, error) { return query.Document{}, fail }
 	for name, c := range map[string]struct {
 		err    error
 		status int
@@ -118,9 +118,9 @@ func TestSinkErrors(t *testing.T) {
 		"timeout":   {errTimeout{}, 504},
 	} {
 		fail = c.err
-		before := w.cache.rechecks
+		before := w.cache.Rechecks
 		r := w.get("/v1/views/orders/1").want(t, c.status)
-		if told := w.cache.rechecks > before; told != (name == "lost") {
+		if told := w.cache.Rechecks > before; told != (name == "lost") {
 			t.Errorf("%s: the projector was told that its sink may have lost data: %t", name, told)
 		}
 		if c.status != 500 && r.Header.Get("Retry-After") == "" {
@@ -140,13 +140,13 @@ func (errTimeout) Is(target error) bool { return target.Error() == "context dead
 
 func TestLookupDocuments(t *testing.T) {
 	w := newWorld(t, nil)
-	w.cache.advance(7, 9)
+	w.cache.Advance(7, 9)
 	type asked struct {
 		lookup, value, after string
 		limit                int
 	}
 	var got asked
-	w.docs.lookup = func(lookup, value, after string, limit int) (query.Page, error) {
+	w.docs.OnLookup = func(lookup, value, after string, limit int) (query.Page, error) {
 		got = asked{lookup, value, after, limit}
 		page := query.Page{Documents: []query.Document{{ID: "a/1", Version: 5, Body: []byte(`{"n":12345678901234567890.10}`)}}}
 		if after == "" {
@@ -183,7 +183,7 @@ func TestLookupDocuments(t *testing.T) {
 	if !strings.Contains(p.Detail, "?customer_id=") || !strings.Contains(p.Detail, "?status=…&customer_id=…") {
 		t.Errorf("the problem does not say which lookups there are: %s", p.Detail)
 	}
-	w.docs.lookup = func(string, string, string, int) (query.Page, error) { return query.Page{}, query.ErrNoLookup }
+	w.docs.OnLookup = func(string, string, string, int) (query.Page, error) { return query.Page{}, query.ErrNoLookup }
 	w.get("/v1/views/orders?customer_id=7").want(t, 503)
 }
 
@@ -201,15 +201,15 @@ func TestUnknownParametersAreRefused(t *testing.T) {
 
 func TestMinVersion(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = func(id string) (query.Document, error) {
+	w.docs.OnGet = func(id string) (query.Document, error) {
 		return query.Document{ID: id, Version: 3, Body: []byte(`{}`)}, nil
 	}
-	w.cache.advance(7, 9)
+	w.cache.Advance(7, 9)
 	w.get("/v1/views/orders/1?min_version=9").want(t, 200)
-	w.source.answer = func() { w.cache.advance(8, event.NewOffset(2, 0)) }
+	w.source.OnRequest = func() { w.cache.Advance(8, event.NewOffset(2, 0)) }
 	w.get("/v1/views/orders/1?min_version=131072").want(t, 200).header(t, "Lanternist-Offset", "131072")
 	w.get("/v1/views/orders/1?min_version=131072-2").want(t, 200) // an event that a rule made
-	w.source.answer = nil
+	w.source.OnRequest = nil
 	p := w.get("/v1/views/orders/1?min_version=131073&wait=1ms").want(t, 504).problem(t)
 	if !strings.Contains(p.Detail, "131073") {
 		t.Errorf("the problem does not name the version: %s", p.Detail)
@@ -220,10 +220,10 @@ func TestMinVersion(t *testing.T) {
 // A read with a token is never answered with an older document while the newest version is parked.
 func TestParkedDocumentIsNotServedAsNew(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = func(id string) (query.Document, error) {
+	w.docs.OnGet = func(id string) (query.Document, error) {
 		return query.Document{ID: id, Version: 77, Body: []byte(`{}`)}, nil
 	}
-	w.cache.advance(0x100, 99)
+	w.cache.Advance(0x100, 99)
 	name := w.cache.Status().Projector
 	if err := w.letters.Park(t.Context(), deadletter.Letter{Projector: name, View: "orders", DocumentID: "42", Offset: 90, Reason: "refused"}); err != nil {
 		t.Fatal(err)

@@ -67,7 +67,7 @@ search:
 	w := newWorld(t, nil)
 	must(t, w.server.views.Put(&View{Definition: compiled[0], Search: &SearchSink{Documents: w.index, Projector: w.search}}))
 	var got []string
-	w.index.search = func(q query.Query) (*query.Result, error) {
+	w.index.OnSearch = func(q query.Query) (*query.Result, error) {
 		got = query.Leaves(q.Filters...)[0].Values
 		return &query.Result{}, nil
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/sink"
+	"github.com/lanternist/lanternist/test/apitest"
 )
 
 // A view as of a moment may be of another server, or of an earlier timeline. Then it reflects no position of the
@@ -34,7 +35,7 @@ func TestFrozenViewIsReadFromTheSameSinksAsALiveOne(t *testing.T) {
 	redis, err := cache.NewClient(cache.Config{URL: "redis://127.0.0.1:1"}, quiet) // nothing connects
 	must(t, err)
 	defer redis.Close()
-	definition := compile(t, ordersYAML+"postgres: {}\n")
+	definition := apitest.Compile(t, apitest.OrdersYAML+"postgres: {}\n")
 	for _, c := range []struct {
 		stores        map[string]sink.Store
 		byID, byWords string

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/views/query"
 )
 
@@ -38,7 +39,7 @@ func FuzzParameters(f *testing.F) {
 		"filter=a:%22b%22c&sort=,", "after=0/16B3748%407-1&wait=2s", "after=xid:0&wait=-1s", "wait=9999999999h", "%zz=1", "id=%00"} {
 		f.Add(raw)
 	}
-	compiled, err := compileView(ordersYAML)
+	compiled, err := apitest.CompileView(apitest.OrdersYAML)
 	if err != nil {
 		f.Fatal(err)
 	}

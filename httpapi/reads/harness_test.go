@@ -2,37 +2,27 @@ package reads
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/jackc/pglogrepl"
 	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/goleak"
 
-	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/delivery/envelopes"
-	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi/route"
-	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/journal"
-	"github.com/lanternist/lanternist/store/journal/segments"
-	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/test/openapitest"
-	"github.com/lanternist/lanternist/views"
-	"github.com/lanternist/lanternist/views/query"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -41,161 +31,16 @@ const epoch = "7301234567890123456-1"
 
 var quiet = slog.New(slog.DiscardHandler)
 
-// ordersSchema is the table of the view orders.
-var ordersSchema = &row.Schema{
-	OID: 16400, Namespace: "public", Name: "orders", Key: []int{0}, Identity: 'd',
-	Columns: []row.Column{
-		{Name: "id", Type: row.Type{OID: 25, Mod: -1, Name: "text", Class: row.String}, NotNull: true},
-		{Name: "customer_id", Type: row.Type{OID: 23, Mod: -1, Name: "integer", Class: row.Int}},
-		{Name: "status", Type: row.Type{OID: 25, Mod: -1, Name: "text", Class: row.String}},
-	},
-}
-
-const ordersYAML = `
-view: orders
-from: public.orders
-fields: {id: , customer_id: , status: }
-search: {}
-cache: {lookups: [customer_id, [status, customer_id]]}
-`
-
-const searchedYAML = `
-view: searched
-from: public.orders
-fields: {id: , status: }
-search: {}
-`
-
-// projector is a projector whose watermark the test moves.
-type projector struct {
-	mu       sync.Mutex
-	progress mirror.Progress
-	changed  chan struct{}
-	status   projectors.Status
-	rechecks int
-	rebuild  func(ctx context.Context, progress projectors.Progress) error
-	replay   func(ctx context.Context, what projectors.ReplayRange, progress func(projectors.ReplayResult)) (projectors.ReplayResult, error)
-	rollback func(ctx context.Context, progress projectors.Progress) error
-	retire   func(ctx context.Context, progress projectors.Progress) error
-	redrive  func(ctx context.Context, letters []deadletter.Letter) error
-}
-
-func (p *projector) Redrive(ctx context.Context, letters []deadletter.Letter) error {
-	return p.redrive(ctx, letters)
-}
-
-func newProjector(name string) *projector {
-	return &projector{changed: make(chan struct{}), status: projectors.Status{
-		Projector: name, View: "orders", Sink: "cache", State: projectors.StateRunning, Generation: 1,
-	}}
-}
-
-func (p *projector) Watermark() (mirror.Progress, <-chan struct{}) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.progress, p.changed
-}
-
-func (p *projector) advance(lsn pglogrepl.LSN, offset event.Offset) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.progress = mirror.Progress{LSN: lsn, Offset: offset}
-	close(p.changed)
-	p.changed = make(chan struct{})
-}
-
-func (p *projector) Status() projectors.Status {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.status
-}
-
-func (p *projector) Recheck() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.rechecks++
-}
-
-func (p *projector) Rebuild(ctx context.Context, progress projectors.Progress) error {
-	return p.rebuild(ctx, progress)
-}
-
-func (p *projector) Replay(ctx context.Context, what projectors.ReplayRange, progress func(projectors.ReplayResult)) (projectors.ReplayResult, error) {
-	return p.replay(ctx, what, progress)
-}
-
-func (p *projector) Rollback(ctx context.Context, progress projectors.Progress) error {
-	return p.rollback(ctx, progress)
-}
-
-func (p *projector) Retire(ctx context.Context, progress projectors.Progress) error {
-	return p.retire(ctx, progress)
-}
-
-// source is a source whose keepalives the test answers.
-type source struct {
-	mu       sync.Mutex
-	stats    cdc.Stats
-	requests int
-	answer   func() // called for each request
-}
-
-func (s *source) RequestKeepalive() {
-	s.mu.Lock()
-	s.requests++
-	answer := s.answer
-	s.mu.Unlock()
-	if answer != nil {
-		answer()
-	}
-}
-
-func (s *source) Stats() cdc.Stats {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.stats
-}
-
-func (s *source) heard(lsn pglogrepl.LSN) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.stats.Keepalive = cdc.Keepalive{WALEnd: lsn, Time: time.Now()}
-}
-
-// documents stands for a cache.
-type documents struct {
-	get    func(id string) (query.Document, error)
-	lookup func(lookup, value, after string, limit int) (query.Page, error)
-}
-
-func (d *documents) Get(_ context.Context, id string) (query.Document, error) { return d.get(id) }
-
-func (d *documents) Lookup(_ context.Context, lookup, value, after string, limit int) (query.Page, error) {
-	return d.lookup(lookup, value, after, limit)
-}
-
-// searcher stands for a search sink.
-type searcher struct {
-	get    func(id string) (query.Hit, bool, error)
-	search func(q query.Query) (*query.Result, error)
-}
-
-func (s *searcher) Get(_ context.Context, id string) (query.Hit, bool, error) { return s.get(id) }
-
-func (s *searcher) Search(_ context.Context, q query.Query) (*query.Result, error) {
-	return s.search(q)
-}
-
 // world is a server with its components. Its client checks every answer against /openapi.json.
 type world struct {
 	t        *testing.T
 	server   *server
 	http     *httptest.Server
-	source   *source
-	cache    *projector
-	search   *projector
-	docs     *documents
-	index    *searcher
+	source   *apitest.Source
+	cache    *apitest.Projector
+	search   *apitest.Projector
+	docs     *apitest.Documents
+	index    *apitest.Searcher
 	journal  *journal.Journal
 	registry *schemas.Registry
 	letters  *deadletter.Store
@@ -216,8 +61,8 @@ func newWorld(t *testing.T, change func(*route.Config, *ServerParts)) *world {
 func newDeclaredWorld(t *testing.T, declared envelopes.Config, change func(*route.Config, *ServerParts)) *world {
 	t.Helper()
 	w := &world{
-		t: t, declared: declared, source: &source{}, cache: newProjector("orders.cache"), search: newProjector("orders.search"),
-		docs: &documents{}, index: &searcher{},
+		t: t, declared: declared, source: &apitest.Source{}, cache: apitest.NewProjector("orders.cache"), search: apitest.NewProjector("orders.search"),
+		docs: &apitest.Documents{}, index: &apitest.Searcher{},
 	}
 	parts := w.parts()
 	cfg := route.Config{Epoch: epoch, Version: "test", Wait: longWait}
@@ -227,68 +72,25 @@ func newDeclaredWorld(t *testing.T, declared envelopes.Config, change func(*rout
 	var err error
 	w.server, err = newServer(cfg, parts, quiet)
 	must(t, err)
-	w.http = httptest.NewServer(w.server.Handler())
-	client := w.http.Client()
-	direct := client.Transport
-	client.Transport = &openapitest.Transport{Next: direct, Document: describedAPI(t, parts), Prefix: cfg.Prefix, Report: t.Error}
-	t.Cleanup(func() {
-		client.Transport = direct // Close closes its idle connections
-		w.http.Close()
-	})
+	w.http = apitest.Serve(t, w.server.Handler(), describedAPI(t, parts), cfg.Prefix)
 	return w
 }
 
 // parts opens a journal, a mirror and a control store in a folder of the test's.
 func (w *world) parts() ServerParts {
-	t, dir := w.t, w.t.TempDir()
-	store, err := control.OpenPebble(filepath.Join(dir, "control"), quiet)
-	must(t, err)
-	t.Cleanup(func() { must(t, store.Close()) })
-	w.control = store
-	w.registry, err = schemas.Open(t.Context(), store)
-	must(t, err)
-	w.letters, err = deadletter.Open(t.Context(), store)
-	must(t, err)
-	engine, err := segments.Open(filepath.Join(dir, "journal"), segments.Config{}, quiet)
-	must(t, err)
-	w.journal, err = journal.Open(t.Context(), engine, w.registry, journal.Config{}, quiet)
-	must(t, err)
-	t.Cleanup(func() { must(t, w.journal.Close()) })
-	m, err := mirror.Open(mirror.Config{Dir: filepath.Join(dir, "mirror")}, w.registry, quiet)
-	must(t, err)
-	t.Cleanup(func() { must(t, m.Close()) })
-	translator, err := envelopes.New(w.declared, event.Source{SystemID: "7301234567890123456", Database: "shop"}, w.journal)
-	must(t, err)
+	t, stores := w.t, apitest.OpenStores(w.t, w.declared)
+	w.control, w.registry, w.letters, w.journal = stores.Control, stores.Registry, stores.Letters, stores.Journal
 	return ServerParts{
 		Views: []*View{
 			{
-				Definition: compile(t, ordersYAML), Cache: &CacheSink{Documents: w.docs, Projector: w.cache},
+				Definition: apitest.Compile(t, apitest.OrdersYAML), Cache: &CacheSink{Documents: w.docs, Projector: w.cache},
 				Search: &SearchSink{Documents: w.index, Projector: w.search},
 			},
-			{Definition: compile(t, searchedYAML), Search: &SearchSink{Documents: w.index, Projector: w.search}},
+			{Definition: apitest.Compile(t, apitest.SearchedYAML), Search: &SearchSink{Documents: w.index, Projector: w.search}},
 		},
-		Parts: Parts{Source: w.source, Journal: w.journal, Mirror: m, Letters: w.letters}, Metrics: prometheus.NewRegistry(),
-		Translator: translator,
+		Parts: Parts{Source: w.source, Journal: w.journal, Mirror: stores.Mirror, Letters: w.letters}, Metrics: prometheus.NewRegistry(),
+		Translator: stores.Translator,
 	}
-}
-
-func compile(t *testing.T, yaml string) *views.View {
-	t.Helper()
-	compiled, err := compileView(yaml)
-	must(t, err)
-	return compiled
-}
-
-func compileView(yaml string) (*views.View, error) {
-	defs, err := views.Parse("test.yaml", []byte(yaml))
-	if err != nil {
-		return nil, err
-	}
-	compiled, err := views.Compile(defs, []*row.Schema{ordersSchema})
-	if err != nil {
-		return nil, err
-	}
-	return compiled[0], nil
 }
 
 // reply is an answer.

@@ -26,6 +26,7 @@ import (
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/migrations"
 	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/test/devstack"
 )
 
@@ -42,7 +43,7 @@ func appendOrders(t *testing.T, w *world, batches int) {
 // appendOrder appends the n-th of them.
 func appendOrder(t *testing.T, w *world, n int) {
 	t.Helper()
-	schema, err := w.registry.Register(t.Context(), ordersSchema)
+	schema, err := w.registry.Register(t.Context(), apitest.OrdersSchema)
 	must(t, err)
 	tx := event.Transaction{
 		XID: uint32(700 + n), CommitLSN: pglogrepl.LSN(n * 0x1000), EndLSN: pglogrepl.LSN(n*0x1000 + 0x30),

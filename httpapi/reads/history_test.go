@@ -20,6 +20,7 @@ import (
 	"github.com/lanternist/lanternist/projectors/history"
 	"github.com/lanternist/lanternist/store/journal"
 	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/views/query"
 )
 
@@ -35,7 +36,7 @@ func (quietSource) RequestKeepalive() {}
 // TestHistoryOfNothing asks what changed a document that never existed, and one that exists and has not changed.
 func TestHistoryOfNothing(t *testing.T) {
 	w := remembering(t)
-	w.docs.get = func(id string) (query.Document, error) {
+	w.docs.OnGet = func(id string) (query.Document, error) {
 		if id == "8" {
 			return query.Document{ID: id, Body: []byte(`{}`)}, nil
 		}
@@ -58,7 +59,7 @@ func remembering(t *testing.T) *world {
 		p.AsOf = asof.New(asof.Config{Epoch: epoch}, asof.Parts{Journal: p.Journal, Mirror: m, Source: quietSource{}}, quiet)
 		p.History = history.New(history.Config{}, p.AsOf, p.Journal, m)
 	})
-	schema, err := w.registry.Register(t.Context(), ordersSchema)
+	schema, err := w.registry.Register(t.Context(), apitest.OrdersSchema)
 	must(t, err)
 	must(t, m.StartLoad(schema, nil))
 	must(t, m.FinishLoad(t.Context(), schema.OID))

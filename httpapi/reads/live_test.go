@@ -13,6 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors/asof"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
@@ -78,7 +79,7 @@ func TestLiveRefusals(t *testing.T) {
 	cached, _ := compileTickets(t, strings.NewReplacer("view: tickets", "view: cached", "search: {}\n", "").Replace(ticketsYAML))
 	must(t, w.server.views.Put(&View{Definition: cached, Cache: w.served.Cache}))
 	then, _ := compileTickets(t, strings.Replace(ticketsYAML, "view: tickets", "view: then", 1))
-	must(t, w.server.views.Put(&View{Definition: then, Cache: &CacheSink{Documents: &documents{}, Projector: &Frozen{view: &asof.View{Record: asof.Record{Name: "then", View: "tickets"}}}}}))
+	must(t, w.server.views.Put(&View{Definition: then, Cache: &CacheSink{Documents: &apitest.Documents{}, Projector: &Frozen{view: &asof.View{Record: asof.Record{Name: "then", View: "tickets"}}}}}))
 	for _, c := range []struct {
 		caller, path string
 		status       int
@@ -121,9 +122,9 @@ func (w *liveWorld) awaitPlaces(want int) {
 func TestLiveFailuresAreConcealed(t *testing.T) {
 	t.Parallel()
 	w := newLiveWorld(t, followedInMemory)
-	w.served.Cache.Documents.(*documents).get = func(string) (query.Document, error) { return query.Document{}, errors.New(marker) }
+	w.served.Cache.Documents.(*apitest.Documents).OnGet = func(string) (query.Document, error) { return query.Document{}, errors.New(marker) }
 	wantSame(t, "a failed sink", w.ask(http.MethodGet, "member", "/1").want(t, 503).code(t, "unavailable").problem(t).Detail, "view tickets cannot be read now")
-	w.status.Generation, w.status.Error = 0, marker
+	w.Reported.Generation, w.Reported.Error = 0, marker
 	wantSame(t, "a failed build", w.ask(http.MethodGet, "member", "/1").want(t, 503).code(t, "unavailable").problem(t).Detail, "view tickets cannot be read now")
 	if got := w.ask(http.MethodGet, "admin", "/1").want(t, 503); !strings.Contains(string(got.body), marker) {
 		t.Errorf("an operator gets %s", got.body)
@@ -233,7 +234,7 @@ func TestLiveWaitsForItsToken(t *testing.T) {
 	t.Parallel()
 	w := newLiveWorld(t, followedInMemory)
 	w.ask(http.MethodGet, "member", "/1?after=0/11&wait=0s").want(t, 504)
-	w.source.answer = sync.OnceFunc(func() { w.write(adas("1")) })
+	w.source.OnRequest = sync.OnceFunc(func() { w.write(adas("1")) })
 	w.follow("member", "/1?after=0/11&wait=30s").want("start [1]; put 1")
 }
 

@@ -11,7 +11,7 @@ import (
 func TestLiveEmptiesWhilePaused(t *testing.T) {
 	t.Parallel()
 	w := newClaimsWorld(t)
-	w.status.Paused = []string{marker} // only the wait for a token reads it
+	w.Reported.Paused = []string{marker} // only the wait for a token reads it
 	stream := w.follow("ada", "?status=open").want("start [1]; put 1")
 	w.unobservable.Store(true)
 	w.promote()

@@ -29,6 +29,7 @@ import (
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/mirror"
 	"github.com/lanternist/lanternist/test/accesstest"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/livetest"
 	"github.com/lanternist/lanternist/test/openapitest"
@@ -42,7 +43,7 @@ const livePatience = time.Minute
 // liveWorld has the view tickets. It is the view's projector, and the test runs its rounds.
 type liveWorld struct {
 	*world
-	*projector
+	*apitest.Projector
 	view     *views.View
 	served   *View
 	store    func(version event.Offset, docs []views.Document) // writes to the sink
@@ -64,11 +65,11 @@ type liveSink func(w *liveWorld) *View
 
 func newLiveWorld(t *testing.T, sink liveSink, change ...func(*route.Config)) *liveWorld {
 	t.Helper()
-	w := &liveWorld{projector: newProjector("tickets.cache"), keys: access.NewAuthority(), registry: prometheus.NewRegistry()}
-	w.status.View, w.observers = "tickets", map[projectors.Observer]bool{}
+	w := &liveWorld{Projector: apitest.NewProjector("tickets.cache"), keys: access.NewAuthority(), registry: prometheus.NewRegistry()}
+	w.Reported.View, w.observers = "tickets", map[projectors.Observer]bool{}
 	w.view, _ = compileTickets(t, ticketsYAML+ticketRules)
 	w.apply(t, ticketRules, nil)
-	w.world = &world{t: t, source: &source{}}
+	w.world = &world{t: t, source: &apitest.Source{}}
 	parts := w.parts()
 	parts.Views, parts.Metrics = nil, w.registry
 	cfg := route.Config{Epoch: epoch, Access: w.keys, StreamHeartbeat: time.Hour, Wait: longWait, ReadTimeout: livePatience}
@@ -87,7 +88,7 @@ func newLiveWorld(t *testing.T, sink liveSink, change ...func(*route.Config)) *l
 		w.http.Client().Transport = w.streams
 		w.http.Close()
 	})
-	w.advance(0x10, sinkOffset)
+	w.Advance(0x10, sinkOffset)
 	w.served = sink(w)
 	must(t, w.server.views.Put(w.served))
 	return w
@@ -158,7 +159,7 @@ func (w *liveWorld) writeDocuments(docs ...views.Document) {
 	w.store(at.Offset, docs)
 	w.observing.Lock()
 	defer w.observing.Unlock()
-	w.advance(at.LSN, at.Offset)
+	w.Advance(at.LSN, at.Offset)
 	for o := range w.observers {
 		for _, d := range docs {
 			o.Wrote(d.ID, d.Body, at.Offset, at.Offset)
@@ -203,13 +204,13 @@ func followedInMemory(w *liveWorld) *View {
 		return page, nil
 	}
 	return &View{
-		Definition: w.view, Cache: &CacheSink{Documents: &documents{get: get, lookup: lookup}, Projector: w},
+		Definition: w.view, Cache: &CacheSink{Documents: &apitest.Documents{OnGet: get, OnLookup: lookup}, Projector: w},
 		Search: &SearchSink{Documents: searcherOf(w.view, find), Projector: w},
 	}
 }
 
-func searcherOf(v *views.View, find func(func(views.Document) bool) []query.Document) *searcher {
-	return &searcher{search: func(q query.Query) (*query.Result, error) {
+func searcherOf(v *views.View, find func(func(views.Document) bool) []query.Document) *apitest.Searcher {
+	return &apitest.Searcher{OnSearch: func(q query.Query) (*query.Result, error) {
 		if q.Restriction != nil {
 			q.Filters = slices.Concat(q.Filters, q.Restriction.Conditions)
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -88,10 +89,10 @@ func TestLookupAsksForTheEqualValue(t *testing.T) {
 	must(t, err)
 	compiled, err := views.Compile(defs, []*row.Schema{schema})
 	must(t, err)
-	docs := &documents{}
+	docs := &apitest.Documents{}
 	w := newWorld(t, nil)
 	must(t, w.server.views.Put(&View{Definition: compiled[0], Cache: &CacheSink{Documents: docs, Projector: w.cache}}))
-	docs.lookup = func(lookup, value, _ string, _ int) (query.Page, error) {
+	docs.OnLookup = func(lookup, value, _ string, _ int) (query.Page, error) {
 		if lookup != "amount~" || value != "1.5" {
 			t.Errorf("asked %s for %q", lookup, value)
 		}
@@ -100,14 +101,14 @@ func TestLookupAsksForTheEqualValue(t *testing.T) {
 	if found := into[lookupBody](t, w.get("/v1/views/prices?amount=1.50").want(t, 200)); len(found.Documents) != 1 {
 		t.Errorf("found %+v", found)
 	}
-	docs.lookup = func(string, string, string, int) (query.Page, error) { return query.Page{}, query.ErrNoLookup }
+	docs.OnLookup = func(string, string, string, int) (query.Page, error) { return query.Page{}, query.ErrNoLookup }
 	w.get("/v1/views/prices?amount=1.50").want(t, 503)
 }
 
 func TestLookupByAnotherForm(t *testing.T) {
 	w := newWorld(t, nil)
 	var asked string
-	w.docs.lookup = func(_, value, _ string, _ int) (query.Page, error) {
+	w.docs.OnLookup = func(_, value, _ string, _ int) (query.Page, error) {
 		asked = value
 		return query.Page{}, nil
 	}

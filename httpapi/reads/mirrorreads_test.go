@@ -18,6 +18,7 @@ import (
 	"github.com/lanternist/lanternist/projectors/sink"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
@@ -34,7 +35,7 @@ const (
 // document has the mirror's offset as version of its row; the document "none" does not exist.
 type mirrorWorld struct {
 	*world
-	*projector
+	*apitest.Projector
 	mirror *mirror.Mirror
 	before atomic.Pointer[func() error] // called before documents are composed; may be nil
 	calls  atomic.Int64                 // of Compose
@@ -42,19 +43,19 @@ type mirrorWorld struct {
 
 func newMirrorWorld(t *testing.T, change func(*route.Config, *ServerParts)) *mirrorWorld {
 	t.Helper()
-	w := &mirrorWorld{projector: newProjector("orders.cache")}
+	w := &mirrorWorld{Projector: apitest.NewProjector("orders.cache")}
 	w.world = newWorld(t, func(cfg *route.Config, parts *ServerParts) {
 		cfg.WaitFor, w.mirror = route.FromMirror, parts.Mirror
-		parts.Views[0].Definition, parts.Views[0].Cache.Projector = compile(t, versionedYAML), w
+		parts.Views[0].Definition, parts.Views[0].Cache.Projector = apitest.Compile(t, versionedYAML), w
 		if change != nil {
 			change(cfg, parts)
 		}
 	})
-	w.docs.get = func(id string) (query.Document, error) {
+	w.docs.OnGet = func(id string) (query.Document, error) {
 		return query.Document{ID: id, Body: []byte(sinkBody), Version: 1}, nil
 	}
 	w.server.mirrorReads.sinkReads.patience = time.Hour // so that a busy machine does not change where answers come from
-	w.advance(0x10, 1)
+	w.Advance(0x10, 1)
 	w.apply(0x20, 2)
 	return w
 }
@@ -164,7 +165,7 @@ func TestReadTakesWhatComesFirst(t *testing.T) {
 
 	waiting = w.later("/v1/views/orders/7?after=0/50&wait=30s")
 	w.awaitWaiting(1)
-	w.advance(0x50, 5)
+	w.Advance(0x50, 5)
 	(<-waiting).want(t, 200).header(t, readFrom, "sink")
 
 	waiting = w.later("/v1/views/orders/7?after=0/60&wait=30s")
@@ -181,7 +182,7 @@ func TestReadThatTheMirrorCannotAnswer(t *testing.T) {
 		waiting := w.later("/v1/views/orders/7?after=0/20&wait=30s")
 		w.awaitCalls(1)
 		w.apply(0x30, 3)
-		w.advance(0x20, 2)
+		w.Advance(0x20, 2)
 		(<-waiting).want(t, 200).header(t, readFrom, "sink")
 		w.awaitCalls(1)
 	}
@@ -204,12 +205,12 @@ func TestReadWhileTheSinkFails(t *testing.T) {
 	t.Parallel()
 	w := newMirrorWorld(t, nil)
 	must(t, w.letters.Park(t.Context(), deadletter.Letter{Projector: "orders.cache", View: "orders", DocumentID: "7", Offset: 2, Reason: "refused"}))
-	w.advance(0x20, 2)
+	w.Advance(0x20, 2)
 	w.get("/v1/views/orders/7?after=0/20&wait_for=sink").want(t, 503)
 	w.get("/v1/views/orders/7?after=0/20").want(t, 200).header(t, readFrom, "mirror")
 	w.get("/v1/views/orders/7?min_row_version=2").want(t, 200).header(t, readFrom, "mirror")
 
-	w.docs.get = func(string) (query.Document, error) {
+	w.docs.OnGet = func(string) (query.Document, error) {
 		return query.Document{}, &sink.OpenError{Cause: errors.New("no route")}
 	}
 	w.get("/v1/views/orders/8?after=0/20").want(t, 200).header(t, readFrom, "mirror")
@@ -226,8 +227,8 @@ func TestReadWhileTheSinkHangs(t *testing.T) {
 	reads, proceed := w.server.mirrorReads.sinkReads, make(chan struct{})
 	reads.patience, reads.places = time.Millisecond, make(chan struct{}, 2)
 	defer reads.stop()
-	answer := w.docs.get
-	w.docs.get = func(id string) (query.Document, error) {
+	answer := w.docs.OnGet
+	w.docs.OnGet = func(id string) (query.Document, error) {
 		<-proceed
 		return answer(id)
 	}
@@ -256,7 +257,7 @@ func TestComposingIsBounded(t *testing.T) {
 	second, third := w.later("/v1/views/orders/7?after=0/20&wait=30s"), w.later("/v1/views/orders/7?after=0/18&wait=30s")
 	w.awaitWaiting(3)
 	w.get("/v1/views/orders/7?after=0/20").want(t, 503)
-	w.advance(0x18, 1)
+	w.Advance(0x18, 1)
 	(<-third).want(t, 200).header(t, readFrom, "sink")
 	if len(entered) != 0 {
 		t.Error("two requests compose at once")

@@ -15,8 +15,8 @@ import (
 
 func TestProblemOfAParkedDocumentWithoutAnOlderVersion(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = func(string) (query.Document, error) { return query.Document{}, query.ErrNotFound }
-	w.cache.advance(0x100, 99)
+	w.docs.OnGet = func(string) (query.Document, error) { return query.Document{}, query.ErrNotFound }
+	w.cache.Advance(0x100, 99)
 	must(t, w.letters.Park(t.Context(), deadletter.Letter{Projector: "orders.cache", View: "orders", DocumentID: "42", Offset: 90, Reason: "expression failed"}))
 	p := w.get("/v1/views/orders/42?after=0/100").want(t, 503).code(t, "document_failed").problem(t)
 	if !strings.Contains(p.Detail, "is a dead letter") || strings.Contains(p.Detail, "refused by the sink") || strings.Contains(p.Detail, "older") {
@@ -42,10 +42,10 @@ func TestTimeoutOfAParkedDocumentIsNotLogged(t *testing.T) {
 func TestWithdrawnDocumentIsRefused(t *testing.T) {
 	for _, deleted := range []event.Offset{0, 89, 98} {
 		w := newWorld(t, nil)
-		w.docs.get = func(id string) (query.Document, error) {
+		w.docs.OnGet = func(id string) (query.Document, error) {
 			return query.Document{ID: id, Version: deleted}, query.ErrNotFound
 		}
-		w.cache.advance(0x100, 99)
+		w.cache.Advance(0x100, 99)
 		must(t, w.letters.Park(t.Context(), deadletter.Letter{Projector: "orders.cache", View: "orders", Generation: 1, DocumentID: "42", Offset: 90}))
 		for range 2 { // the second time, the letter is discarded
 			for _, query := range []string{"", "?after=0/100", "?min_version=77"} {
@@ -69,7 +69,7 @@ func TestLetterThatChangesDuringARead(t *testing.T) {
 		},
 		func() error { return w.letters.Resolve(t.Context(), "orders.cache", "42", 99) },
 	} {
-		w.docs.get = func(string) (query.Document, error) { return query.Document{}, cmp.Or(change(), query.ErrNotFound) }
+		w.docs.OnGet = func(string) (query.Document, error) { return query.Document{}, cmp.Or(change(), query.ErrNotFound) }
 		w.get("/v1/views/orders/42").want(t, 503).code(t, "document_failed")
 	}
 }

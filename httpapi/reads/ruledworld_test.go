@@ -20,6 +20,7 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/store/deadletter"
 	"github.com/lanternist/lanternist/store/mirror"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/test/embedtest"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
@@ -177,7 +178,7 @@ const (
 // ruledWorld is a world that also has the view tickets, with rules.
 type ruledWorld struct {
 	*world
-	*projector
+	*apitest.Projector
 	view   *views.View
 	rows   tickets
 	mirror *mirror.Mirror
@@ -190,15 +191,15 @@ type ticketSink func(w *ruledWorld) *View
 
 func newRuledWorld(t *testing.T, sink ticketSink, rows tickets) *ruledWorld {
 	t.Helper()
-	w := &ruledWorld{projector: newProjector("tickets.cache"), rows: rows}
-	w.status.View = "tickets"
+	w := &ruledWorld{Projector: apitest.NewProjector("tickets.cache"), rows: rows}
+	w.Reported.View = "tickets"
 	w.setRules(t, ticketRules)
 	w.view, _ = compileTickets(t, ticketsYAML+ticketRules)
 	w.world = newWorld(t, func(cfg *route.Config, parts *ServerParts) {
 		cfg.Access, cfg.Rules, w.mirror = ticketUsers, w.rulesOf, parts.Mirror
 	})
 	w.server.mirrorReads.sinkReads.patience = time.Hour // so that a busy machine does not change where answers come from
-	w.advance(0x10, sinkOffset)
+	w.Advance(0x10, sinkOffset)
 	must(t, w.mirror.Begin().Commit(mirrorOffset, 0x20, true))
 	must(t, w.server.views.Put(sink(w)))
 	for _, one := range rows {
@@ -274,7 +275,7 @@ func inMemory(w *ruledWorld) *View {
 		}
 		return page, nil
 	}
-	return &View{Definition: w.view, Cache: &CacheSink{Documents: &documents{get: get, lookup: lookup}, Projector: w}}
+	return &View{Definition: w.view, Cache: &CacheSink{Documents: &apitest.Documents{OnGet: get, OnLookup: lookup}, Projector: w}}
 }
 
 // as sends a GET with the credential of a caller. A path that does not begin with /v1/ continues that of tickets.

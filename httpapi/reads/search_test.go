@@ -14,11 +14,11 @@ import (
 
 func TestSearch(t *testing.T) {
 	w := newWorld(t, nil)
-	w.search.advance(0x20, 9)
-	w.source.heard(0x20)
+	w.search.Advance(0x20, 9)
+	w.source.ReceiveKeepalive(0x20)
 	score := 1.5
 	var q query.Query
-	w.index.search = func(asked query.Query) (*query.Result, error) {
+	w.index.OnSearch = func(asked query.Query) (*query.Result, error) {
 		q = asked
 		return &query.Result{
 			Total: 3, Exact: true, Took: 4 * time.Millisecond, Cursor: "inner",
@@ -43,7 +43,7 @@ func TestSearch(t *testing.T) {
 
 	// The next page is of the same point in time, however far the view has come since.
 	cursor := into[searchBody](t, r).Cursor
-	w.search.advance(0x30, 11)
+	w.search.Advance(0x30, 11)
 	w.get("/v1/views/orders/search?size=7&cursor="+cursor).want(t, 200).header(t, "Lanternist-Position", "0/20@"+epoch, "Lanternist-Offset", "9")
 	if q.Cursor != "inner" || q.After != 0 {
 		t.Errorf("searched for %+v", q)
@@ -59,15 +59,15 @@ func TestSearch(t *testing.T) {
 func TestSearchWithoutTokenSaysWhatItShows(t *testing.T) {
 	w := newWorld(t, func(cfg *route.Config, _ *ServerParts) { cfg.SearchAge = time.Hour })
 	var after []event.Offset
-	w.index.search = func(q query.Query) (*query.Result, error) {
+	w.index.OnSearch = func(q query.Query) (*query.Result, error) {
 		after = append(after, q.After)
 		return &query.Result{}, nil
 	}
-	w.source.heard(0x20)
-	w.search.advance(0x20, 9)
+	w.source.ReceiveKeepalive(0x20)
+	w.search.Advance(0x20, 9)
 	w.get("/v1/views/orders/search").want(t, 200).header(t, "Lanternist-Offset", "9")
-	w.source.heard(0x30)
-	w.search.advance(0x30, 11)
+	w.source.ReceiveKeepalive(0x30)
+	w.search.Advance(0x30, 11)
 	w.get("/v1/views/orders/search").want(t, 200).header(t, "Lanternist-Offset", "9", "Lanternist-Position", "0/20@"+epoch)
 	w.get("/v1/views/orders/search?after=0/30").want(t, 200).header(t, "Lanternist-Offset", "11")
 	w.get("/v1/views/orders/search").want(t, 200).header(t, "Lanternist-Offset", "11", "Lanternist-Position", "0/30@"+epoch)
@@ -87,11 +87,11 @@ func TestSearchWithUnknownOffset(t *testing.T) {
 	w := newWorld(t, nil)
 	appendOrders(t, w, 2)
 	var q query.Query
-	w.index.search = func(asked query.Query) (*query.Result, error) {
+	w.index.OnSearch = func(asked query.Query) (*query.Result, error) {
 		q = asked
 		return &query.Result{}, nil
 	}
-	w.search.advance(0x20, 0)
+	w.search.Advance(0x20, 0)
 	w.get("/v1/views/orders/search?after=0/20").want(t, 200)
 	if head := w.journal.Head().Offset; q.After != head || head == 0 {
 		t.Errorf("refreshed up to %v, want the journal's end %v", q.After, head)
@@ -101,10 +101,10 @@ func TestSearchWithUnknownOffset(t *testing.T) {
 func TestSearchErrors(t *testing.T) {
 	w := newWorld(t, nil)
 	for want, err := range map[int]error{422: query.ErrBadQuery, 410: query.ErrCursorExpired, 503: query.ErrNotReady} {
-		w.index.search = func(query.Query) (*query.Result, error) { return nil, err }
-		before := w.search.rechecks
+		w.index.OnSearch = func(query.Query) (*query.Result, error) { return nil, err }
+		before := w.search.Rechecks
 		w.get("/v1/views/orders/search").want(t, want)
-		if told := w.search.rechecks > before; told != (want == 503) {
+		if told := w.search.Rechecks > before; told != (want == 503) {
 			t.Errorf("%v: the projector was told that its sink may have lost data: %t", err, told)
 		}
 	}
@@ -114,7 +114,7 @@ func TestSearchErrors(t *testing.T) {
 func TestSizeZero(t *testing.T) {
 	w := newWorld(t, nil)
 	for asked, want := range map[string]query.Query{"size=0": {NoHits: true}, "size=": {Size: 20}, "q=": {Size: 20}, "size=7": {Size: 7}} {
-		w.index.search = func(q query.Query) (*query.Result, error) {
+		w.index.OnSearch = func(q query.Query) (*query.Result, error) {
 			if q.Size != want.Size || q.NoHits != want.NoHits {
 				t.Errorf("%s: got %+v", asked, q)
 			}

@@ -5,12 +5,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/views/query"
 )
 
 // slowSearcher has a hint for each search.
 type slowSearcher struct {
-	searcher
+	apitest.Searcher
 	err error
 }
 

@@ -4,12 +4,13 @@ import (
 	"context"
 	"testing"
 
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/views/query"
 )
 
 // contextSearcher hands over the context of each search.
 type contextSearcher struct {
-	searcher
+	apitest.Searcher
 	contexts chan context.Context
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi/access/rules"
 	"github.com/lanternist/lanternist/internal/row"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
@@ -96,7 +97,7 @@ func TestLookupByFieldCalledFields(t *testing.T) {
 		echo := func(_, value, _ string, _ int) (query.Page, error) {
 			return query.Page{Documents: []query.Document{{ID: "1", Body: fmt.Appendf(nil, `{"id":"1","fields":%q}`, value)}}}, nil
 		}
-		return &View{Definition: v, Cache: &CacheSink{Documents: &documents{lookup: echo}, Projector: w}}
+		return &View{Definition: v, Cache: &CacheSink{Documents: &apitest.Documents{OnLookup: echo}, Projector: w}}
 	}, nil)
 	for _, value := range []string{"id", " a, b ,", strings.Repeat("x,", 200)} {
 		page := into[lookupBody](t, w.as("admin", "?fields="+url.QueryEscape(value)).want(t, 200))

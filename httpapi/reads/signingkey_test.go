@@ -43,9 +43,9 @@ func TestWaitingReadEndsWithItsSigningKey(t *testing.T) {
 	w.keys.Replace(nil, issuer)
 	w.write(adas("1"))
 	w.ask(http.MethodGet, "jwt", "/v1/views/tickets/1").want(t, 200)
-	w.source.answer = func() {
+	w.source.OnRequest = func() {
 		issuer.removed.Store(true)
-		w.advance(0x20, mirrorOffset)
+		w.Advance(0x20, mirrorOffset)
 	}
 	r := w.ask(http.MethodGet, "jwt", "/v1/views/tickets/1?after=0/20&wait=30s").want(t, 401).header(t, "ETag", "")
 	if strings.Contains(string(r.body), "note") {

@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/sink"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/test/devstack"
 	_ "github.com/lanternist/lanternist/test/devstack/imitation" // where there is no redis-server
 	"github.com/lanternist/lanternist/test/devstack/redisstack"
@@ -25,7 +26,7 @@ func TestRealCache(t *testing.T) {
 	client, err := cache.NewClient(cache.Config{URL: space.URL(), Prefix: space.Prefix()}, quiet)
 	must(t, err)
 	t.Cleanup(func() { must(t, client.Close()) })
-	store := client.Store(compile(t, ordersYAML))
+	store := client.Store(apitest.Compile(t, apitest.OrdersYAML))
 	composed := views.Document{ID: "3", Body: []byte(`{"id":"3"}`), Lookups: []string{"7", ""}}
 	reader := cache.NewReader(store, func(_ context.Context, ids []string) ([]views.Document, event.Offset, error) {
 		docs := make([]views.Document, len(ids))
@@ -38,18 +39,18 @@ func TestRealCache(t *testing.T) {
 	})
 	w := newWorld(t, func(_ *route.Config, parts *ServerParts) { parts.Views[0].Cache.Documents = reader })
 	w.get("/v1/views/orders/1").want(t, 503) // nothing is live yet
-	if w.cache.rechecks == 0 {
+	if w.cache.Rechecks == 0 {
 		t.Error("the projector was not told")
 	}
 
-	generation, err := store.Create(t.Context(), sink.Info{Number: 1, Hash: compile(t, ordersYAML).Hash()})
+	generation, err := store.Create(t.Context(), sink.Info{Number: 1, Hash: apitest.Compile(t, apitest.OrdersYAML).Hash()})
 	must(t, err)
 	must(t, store.Promote(t.Context(), 1))
 	write := func(version event.Offset, docs ...views.Document) {
 		t.Helper()
 		_, err := generation.Write(t.Context(), version, docs)
 		must(t, err)
-		w.cache.advance(0x10, version)
+		w.cache.Advance(0x10, version)
 	}
 	write(10,
 		views.Document{ID: "1", Body: []byte(`{"id":"1"}`), Lookups: []string{"7", "open:7"}},
@@ -85,7 +86,7 @@ func TestTransactionsOfRealSource(t *testing.T) {
 	w := newWorld(t, func(cfg *route.Config, _ *ServerParts) { cfg.SourceURL = db.URL() })
 	transactions := w.server.follower
 	t.Cleanup(transactions.disconnect)
-	w.docs.get = anything
+	w.docs.OnGet = anything
 	ctx := t.Context()
 
 	begin := func() (pgx.Tx, uint64) {
@@ -106,7 +107,7 @@ func TestTransactionsOfRealSource(t *testing.T) {
 		if want == Committed {
 			// This request may resolve the transaction to a later position, because other tests write to the same
 			// server.
-			w.cache.advance(lsn+1<<40, 9)
+			w.cache.Advance(lsn+1<<40, 9)
 			w.get(fmt.Sprintf("/v1/views/orders/1?after=xid:%d", xid)).want(t, 200)
 		}
 	}

@@ -9,12 +9,13 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/views/query"
 )
 
 func TestSyncDocuments(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = func(id string) (query.Document, error) {
+	w.docs.OnGet = func(id string) (query.Document, error) {
 		if progress, _ := w.cache.Watermark(); progress.LSN < 0x20 {
 			return query.Document{}, fmt.Errorf("%s was read too early", id)
 		}
@@ -23,7 +24,7 @@ func TestSyncDocuments(t *testing.T) {
 		}
 		return query.Document{ID: id, Version: 7, Body: []byte(`{"id":"` + id + `"}`)}, nil
 	}
-	w.source.answer = func() { w.cache.advance(0x20, 9) }
+	w.source.OnRequest = func() { w.cache.Advance(0x20, 9) }
 	r := w.send("POST", "/v1/views/orders/sync", `{"token": "0/20", "ids": ["b", "gone", "a"]}`).want(t, 200).header(t, "Lanternist-Position", "0/20@"+epoch)
 	var answer syncAnswer
 	must(t, json.Unmarshal(r.body, &answer))
@@ -35,7 +36,7 @@ func TestSyncDocuments(t *testing.T) {
 		t.Errorf("without ids: %s", r.body)
 	}
 
-	w.source.answer = nil
+	w.source.OnRequest = nil
 	w.send("POST", "/v1/views/orders/sync", `{"token": "0/30", "ids": ["a"], "wait": "1ms"}`).want(t, 504)
 	w.send("POST", "/v1/views/orders/sync", `{"token": "0/20@1-1", "ids": ["a"]}`).want(t, 410)
 	w.send("POST", "/v1/views/nothing/sync", `{"token": "0/20"}`).want(t, 404)
@@ -65,16 +66,16 @@ cache:
 func TestMinRowVersion(t *testing.T) {
 	revision, reads := 0, 0
 	w := newWorld(t, func(_ *route.Config, parts *ServerParts) {
-		parts.Views = append(parts.Views, &View{Definition: compile(t, countedYAML), Cache: parts.Views[0].Cache})
+		parts.Views = append(parts.Views, &View{Definition: apitest.Compile(t, countedYAML), Cache: parts.Views[0].Cache})
 	})
-	w.docs.get = func(id string) (query.Document, error) {
+	w.docs.OnGet = func(id string) (query.Document, error) {
 		reads++
 		if revision == 0 {
 			return query.Document{}, query.ErrNotFound
 		}
 		return query.Document{ID: id, Version: 7, Body: fmt.Appendf(nil, `{"id": "1", "revision": %d}`, revision)}, nil
 	}
-	w.cache.advance(1, 1)
+	w.cache.Advance(1, 1)
 	w.get("/v1/views/counted/1?min_row_version=1&wait=1ms").want(t, 504)
 	revision = 3
 	reads = 0
@@ -88,15 +89,15 @@ func TestMinRowVersion(t *testing.T) {
 	if !strings.Contains(p.Detail, "version 4") || !strings.Contains(p.Detail, "shows 3") {
 		t.Errorf("the problem does not name the versions: %s", p.Detail)
 	}
-	w.source.answer = func() { // each request for a keepalive applies another change
+	w.source.OnRequest = func() { // each request for a keepalive applies another change
 		revision++
 		progress, _ := w.cache.Watermark()
-		w.cache.advance(progress.LSN+1, progress.Offset+1)
+		w.cache.Advance(progress.LSN+1, progress.Offset+1)
 	}
 	if r := w.get("/v1/views/counted/1?min_row_version=8&wait=30s").want(t, 200); !strings.Contains(string(r.body), `"revision": 8`) {
 		t.Errorf("answer %s", r.body)
 	}
-	w.source.answer = nil
+	w.source.OnRequest = nil
 
 	p = w.get("/v1/views/orders/1?min_row_version=1").want(t, 422).problem(t)
 	if !strings.Contains(p.Errors[0].Message, "version: FIELD") {

@@ -23,8 +23,8 @@ func TestTransactionsFromTheJournal(t *testing.T) {
 		w.server.follower.run(ctx, head)
 	}()
 	appendOrders(t, w, 2)
-	w.docs.get = anything
-	w.cache.advance(0x2030, event.NewOffset(2, 0))
+	w.docs.OnGet = anything
+	w.cache.Advance(0x2030, event.NewOffset(2, 0))
 	devstack.Eventually(t, time.Minute, func() error {
 		if _, _, err := w.server.follower.resolve(ctx, 702); err != nil {
 			return err

@@ -19,6 +19,7 @@ import (
 	"github.com/lanternist/lanternist/projectors/asof"
 	"github.com/lanternist/lanternist/projectors/history"
 	"github.com/lanternist/lanternist/store/journal"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/test/testplan"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
@@ -40,8 +41,8 @@ type pastWorld struct {
 }
 
 func newPastWorld(t *testing.T, bounds history.Config) *pastWorld {
-	w := &pastWorld{ruledWorld: &ruledWorld{projector: newProjector("tickets.cache"), rows: tickets{}}}
-	w.status.View = "tickets"
+	w := &pastWorld{ruledWorld: &ruledWorld{Projector: apitest.NewProjector("tickets.cache"), rows: tickets{}}}
+	w.Reported.View = "tickets"
 	w.setRules(t, pastTicketRules)
 	w.view, _ = compileTickets(t, pastTicketsYAML)
 	w.world = newWorld(t, func(cfg *route.Config, p *ServerParts) {
@@ -95,7 +96,7 @@ func (w *pastWorld) commit(ev event.Event) {
 // serve gives the sink the present tickets.
 func (w *pastWorld) serve() {
 	w.mirror.Advance(0x9000)
-	w.advance(0x9000, sinkOffset)
+	w.Advance(0x9000, sinkOffset)
 	must(w.t, w.server.views.Put(inMemory(w.ruledWorld)))
 }
 

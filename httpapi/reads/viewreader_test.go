@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/asof"
 	"github.com/lanternist/lanternist/projectors/sink"
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/views"
 	"github.com/lanternist/lanternist/views/query"
 )
@@ -93,7 +94,7 @@ func TestOwnDeadLetterIsMissing(t *testing.T) {
 
 func TestForbiddenDocumentWaitsForTheSink(t *testing.T) {
 	w := newRuledWorld(t, inMemory, ticketsOf(foreign("2")))
-	w.source.answer = func() { w.advance(0x20, mirrorOffset) }
+	w.source.OnRequest = func() { w.Advance(0x20, mirrorOffset) }
 	w.as("member", "/2?after=0/20&wait_for=mirror&wait=30s").want(t, 404).header(t, readFrom, route.FromSink)
 }
 
@@ -114,7 +115,7 @@ func TestRestrictedRowVersion(t *testing.T) {
 	w.as("guest", "/1?min_row_version=3").want(t, 422) // the field is hidden
 
 	// The mirror answers when the document appears there, although the sink stays behind.
-	w.docs.get = func(string) (query.Document, error) { return query.Document{}, query.ErrNotFound }
+	w.docs.OnGet = func(string) (query.Document, error) { return query.Document{}, query.ErrNotFound }
 	must(t, w.server.views.Put(&View{Definition: w.view, Cache: &CacheSink{Documents: w.docs, Projector: appearing{w}}}))
 	w.as("member", "/1?min_row_version=3&wait_for=mirror&wait=30s").want(t, 200).header(t, readFrom, route.FromMirror)
 }
@@ -144,7 +145,7 @@ func TestRestrictedAnswersArePrivate(t *testing.T) {
 
 func TestRestrictedFailuresHaveFixedTexts(t *testing.T) {
 	w := newRuledWorld(t, inMemory, ticketsOf(adas("1")))
-	w.status.Generation, w.status.Error = 0, marker
+	w.Reported.Generation, w.Reported.Error = 0, marker
 	for _, c := range []struct {
 		cause  error
 		status int
@@ -278,7 +279,7 @@ func TestViewsOfACallerInACluster(t *testing.T) {
 }
 
 // checkpointed is the projector of a view that runs on another node.
-type checkpointed struct{ *projector }
+type checkpointed struct{ *apitest.Projector }
 
 func (checkpointed) Checkpoint() (Position, event.Offset, bool) {
 	return Position{Generation: 1, Offset: sinkOffset, LSN: 0x10}, sinkOffset, true
@@ -287,8 +288,8 @@ func (checkpointed) Checkpoint() (Position, event.Offset, bool) {
 func TestRulesOnANodeThatReadsTheSinks(t *testing.T) {
 	w := newRuledWorld(t, inMemory, ticketsOf(adas("1"), foreign("2")))
 	served := inMemory(w)
-	docs := served.Cache.Documents.(*documents)
-	served.Cache.Projector = checkpointed{w.projector}
+	docs := served.Cache.Documents.(*apitest.Documents)
+	served.Cache.Projector = checkpointed{w.Projector}
 	handler, err := NewReader(*w.server.cfg, func(string) *View { return served }, quiet)
 	must(t, err)
 	ask := func(ctx context.Context, path string, status int) string {
@@ -309,8 +310,8 @@ func TestRulesOnANodeThatReadsTheSinks(t *testing.T) {
 	ask(t.Context(), "/1", 500)
 
 	// Such a node cannot tell whether a document that Redis lacks exists, and leaves the answer to the holder.
-	get := docs.get
-	docs.get = func(id string) (query.Document, error) {
+	get := docs.OnGet
+	docs.OnGet = func(id string) (query.Document, error) {
 		if _, ok := w.rows[id]; !ok {
 			return query.Document{}, query.ErrUnavailable
 		}
@@ -401,9 +402,9 @@ func TestCodesOfRestrictedCallers(t *testing.T) {
 	}
 	check("/2", 404, "document_not_found", "document_not_found")
 	check(late, 504, "token_not_reached", "token_not_reached")
-	w.status.Paused = []string{marker}
+	w.Reported.Paused = []string{marker}
 	check(late, 504, "view_paused", "view_paused")
-	w.status.Paused, w.status.Generation = nil, 0
+	w.Reported.Paused, w.Reported.Generation = nil, 0
 	w.down.Store(new(query.ErrNotReady))
 	check("/1", 503, "view_building", "unavailable")
 	w.down.Store(new(projectors.ErrForeign))

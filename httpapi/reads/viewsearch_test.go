@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/test/apitest"
 	"github.com/lanternist/lanternist/views/query"
 )
 
@@ -107,7 +108,7 @@ func wantSameSearches(t *testing.T, random *rand.Rand, one, two *ruledWorld, vis
 func searchingWith(answer func(query.Query) (*query.Result, error)) ticketSink {
 	return func(w *ruledWorld) *View {
 		v := inMemory(w)
-		v.Search = &SearchSink{Documents: &searcher{search: answer}, Projector: w}
+		v.Search = &SearchSink{Documents: &apitest.Searcher{OnSearch: answer}, Projector: w}
 		return v
 	}
 }

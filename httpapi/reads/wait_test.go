@@ -25,36 +25,36 @@ func anything(id string) (query.Document, error) {
 
 func TestTokenAlreadyReached(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = anything
-	w.cache.advance(0x20, 9)
-	w.source.heard(0x20)
+	w.docs.OnGet = anything
+	w.cache.Advance(0x20, 9)
+	w.source.ReceiveKeepalive(0x20)
 	for _, after := range []string{"0/20", "0/1", "0/20@" + epoch} {
 		w.get("/v1/views/orders/1?wait=0s&after="+after).want(t, 200).header(t, "Lanternist-Position", "0/20@"+epoch)
 	}
-	if w.source.requests != 0 {
-		t.Errorf("%d keepalives were asked for, and none was needed", w.source.requests)
+	if w.source.Requests != 0 {
+		t.Errorf("%d keepalives were asked for, and none was needed", w.source.Requests)
 	}
 }
 
 // After a commit that fills a page, pg_current_wal_insert_lsn() is behind the header of the next one.
 func TestTokenAfterAPageHeader(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = anything
-	w.cache.advance(0x1002000, 9)
+	w.docs.OnGet = anything
+	w.cache.Advance(0x1002000, 9)
 	w.get("/v1/views/orders/1?wait=0s&after=0/1002018").want(t, 200)
 	w.get("/v1/views/orders/1?wait=0s&after=0/1002030").want(t, 504)
-	w.cache.advance(0x2000000, 9)
+	w.cache.Advance(0x2000000, 9)
 	w.get("/v1/views/orders/1?wait=0s&after=0/2000028@"+epoch).want(t, 200)
 }
 
 // TestWaitOnQuietSource: nothing moves the watermark but keepalives, and the first ones are answered too early.
 func TestWaitOnQuietSource(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = anything
+	w.docs.OnGet = anything
 	var answers atomic.Int64
-	w.source.answer = func() {
+	w.source.OnRequest = func() {
 		if n := answers.Add(1); n > 3 {
-			w.cache.advance(pglogrepl.LSN(n), 9)
+			w.cache.Advance(pglogrepl.LSN(n), 9)
 		}
 	}
 	w.get("/v1/views/orders/1?after=0/6&wait=30s").want(t, 200).header(t, "Lanternist-Position", "0/6@"+epoch)
@@ -62,20 +62,20 @@ func TestWaitOnQuietSource(t *testing.T) {
 
 func TestDocumentIsReadAfterTheWait(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = func(id string) (query.Document, error) {
+	w.docs.OnGet = func(id string) (query.Document, error) {
 		if progress, _ := w.cache.Watermark(); progress.LSN < 0x20 {
 			return query.Document{}, errors.New("read too early")
 		}
 		return anything(id)
 	}
-	w.source.answer = func() { w.cache.advance(0x20, 9) }
+	w.source.OnRequest = func() { w.cache.Advance(0x20, 9) }
 	w.get("/v1/views/orders/1?after=0/20").want(t, 200)
 }
 
 func TestWaitTimesOut(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = func(string) (query.Document, error) { return query.Document{}, errors.New("must not be read") }
-	w.cache.advance(0x10, 9)
+	w.docs.OnGet = func(string) (query.Document, error) { return query.Document{}, errors.New("must not be read") }
+	w.cache.Advance(0x10, 9)
 	r := w.get("/v1/views/orders/1?after=0/20&wait=1ms").want(t, 504).header(t, "Retry-After", "1", "Lanternist-Position", "0/10@"+epoch)
 	p := r.problem(t)
 	if p.Reached != "0/10@"+epoch || p.Wanted != "0/20@"+epoch || p.Status != 504 || p.Title == "" {
@@ -88,7 +88,7 @@ func TestWaitTimesOut(t *testing.T) {
 
 func TestStoppedProjector(t *testing.T) {
 	w := newWorld(t, nil)
-	w.cache.status.State, w.cache.status.Error = projectors.StateStopped, "wrong password for secret"
+	w.cache.Reported.State, w.cache.Reported.Error = projectors.StateStopped, "wrong password for secret"
 	r := w.get("/v1/views/orders/1?after=0/20&wait=1ms").want(t, 503)
 	if strings.Contains(string(r.body), "secret") {
 		t.Errorf("the sink's own words are for the log: %s", r.body)
@@ -97,8 +97,8 @@ func TestStoppedProjector(t *testing.T) {
 
 func TestTokenOfAnotherEpoch(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = anything
-	w.cache.advance(0x20, 9)
+	w.docs.OnGet = anything
+	w.cache.Advance(0x20, 9)
 	for _, after := range []string{"0/1@7301234567890123456-2", "0/1@1-1", "xid:1@1-1"} {
 		for _, path := range []string{"/v1/views/orders/1?after=", "/v1/views/orders?customer_id=1&after=", "/v1/views/orders/search?after="} {
 			p := w.get(path+after).want(t, 410).code(t, "token_obsolete").problem(t)
@@ -125,7 +125,7 @@ func TestMalformedTokens(t *testing.T) {
 
 func TestTooManyWaiters(t *testing.T) {
 	w := newWorld(t, func(cfg *route.Config, _ *ServerParts) { cfg.MaxWaiters = 2 })
-	w.docs.get = anything
+	w.docs.OnGet = anything
 	var all sync.WaitGroup
 	for range 2 {
 		all.Go(func() { w.get("/v1/views/orders/1?after=0/20&wait=30s").want(t, 200) })
@@ -138,7 +138,7 @@ func TestTooManyWaiters(t *testing.T) {
 	})
 	w.get("/v1/views/orders/1?after=0/20&wait=30s").want(t, 503).header(t, "Retry-After", "1")
 	w.get("/v1/views/orders/1").want(t, 200) // requests that do not wait are answered
-	w.cache.advance(0x20, 9)
+	w.cache.Advance(0x20, 9)
 	all.Wait()
 	w.get("/v1/views/orders/1?after=0/20&wait=30s").want(t, 200)
 }
@@ -167,24 +167,24 @@ func TestClientGoesAway(t *testing.T) {
 
 func TestStaleness(t *testing.T) {
 	w := newWorld(t, nil)
-	w.cache.advance(0x20, 9)
+	w.cache.Advance(0x20, 9)
 	stale := func() time.Duration {
-		return time.Since(w.server.wait.position(w.cache, readScope{}, w.cache.progress).at)
+		return time.Since(w.server.wait.position(w.cache, readScope{}, w.cache.Progress).at)
 	}
 
-	w.source.stats.Keepalive.Time, w.source.stats.Keepalive.WALEnd = time.Now().Add(-time.Hour), 0x20
+	w.source.Reported.Keepalive.Time, w.source.Reported.Keepalive.WALEnd = time.Now().Add(-time.Hour), 0x20
 	if d := stale(); d < time.Hour || d > 2*time.Hour {
 		t.Errorf("reached the keepalive of an hour ago: %v stale", d)
 	}
-	if w.source.requests != 1 {
-		t.Errorf("%d keepalives were asked for by an answer that is an hour old", w.source.requests)
+	if w.source.Requests != 1 {
+		t.Errorf("%d keepalives were asked for by an answer that is an hour old", w.source.Requests)
 	}
-	w.source.heard(0x30)
-	w.cache.status.LagSeconds = 7200
+	w.source.ReceiveKeepalive(0x30)
+	w.cache.Reported.LagSeconds = 7200
 	if d := stale(); d < 2*time.Hour {
 		t.Errorf("has not reached the keepalive, two hours behind: %v stale", d)
 	}
-	w.cache.advance(0x30, 10)
+	w.cache.Advance(0x30, 10)
 	if d := stale(); d > time.Hour {
 		t.Errorf("reached the keepalive of just now: %v stale", d)
 	}
@@ -199,8 +199,8 @@ func (o outcomes) resolve(_ context.Context, xid uint64) (Outcome, pglogrepl.LSN
 
 func TestTransactionTokens(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = anything
-	w.cache.advance(0x20, 9)
+	w.docs.OnGet = anything
+	w.cache.Advance(0x20, 9)
 	asked := map[uint64]int{}
 	w.server.wait.transactions = outcomes(func(xid uint64) (Outcome, pglogrepl.LSN, error) {
 		asked[xid]++
