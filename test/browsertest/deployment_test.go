@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -79,29 +78,21 @@ func deployWith(t *testing.T, size shop.Size, source, sql string, views map[stri
 func (d *deployment) serve(t *testing.T, cfg *config.Config) {
 	d.start = func() { d.serve(t, cfg) }
 	ctx, stop := context.WithCancel(context.Background())
-	ended := make(chan error, 1)
+	ended := make(chan struct{})
+	var served error
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelError}))
-	go func() { ended <- daemon.Serve(ctx, cfg, log, daemon.Options{}) }()
+	go func() {
+		defer close(ended)
+		served = daemon.Serve(ctx, cfg, log, daemon.Options{})
+	}()
 	d.stop = sync.OnceFunc(func() {
 		stop()
-		must(t, <-ended)
+		<-ended
+		must(t, served)
 	})
 	t.Cleanup(d.stop)
 	d.direct = "http://" + cfg.HTTP.Listen
-	devstack.Eventually(t, 3*patience, func() error {
-		if len(ended) > 0 {
-			t.Fatal("the daemon has ended")
-		}
-		conn, err := net.Dial("tcp", cfg.HTTP.Listen)
-		if err != nil {
-			return err
-		}
-		conn.Close()
-		if status, body := d.send(t, http.MethodGet, "/readyz", nil); status != http.StatusOK {
-			return fmt.Errorf("%d %s", status, body)
-		}
-		return nil
-	})
+	must(t, harness.API{URL: d.direct + prefix, Credential: token, Ended: ended}.Await(t.Context(), harness.Working, 3*patience))
 }
 
 func (d *deployment) receive(w http.ResponseWriter, _ *http.Request) {

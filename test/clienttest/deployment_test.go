@@ -54,9 +54,7 @@ func deploy(t *testing.T) *deployment {
 		"SLOT=" + d.db.Name(), "LISTEN=" + address, "JWT_SECRET=" + d.secret,
 	}
 	d.daemon = harness.Start(t, harness.Command{Binary: d.binary, Dir: d.dir, Env: d.env})
-	ctx, cancel := context.WithTimeout(t.Context(), readyWithin)
-	defer cancel()
-	if err := d.daemon.AwaitReady(ctx, d.url); err != nil {
+	if err := d.daemon.API(d.url, d.token).Await(t.Context(), harness.Working, readyWithin); err != nil {
 		t.Fatal(err)
 	}
 	return d

@@ -112,9 +112,9 @@ func TestNoAlertInHealthyDemo(t *testing.T) {
 			if os.Getenv("LANTERNIST_ALERTS_FOR") == "" {
 				args = append(args, "--customers=200", "--products=100", "--orders=500", "--rate=20")
 			}
-			startDemo(t, args...)
+			demo := startDemo(t, args...)
 			in := &installation{t: t, base: "http://" + address}
-			devstack.Eventually(t, readyWithin, func() error { return in.get("/readyz", nil) })
+			(&daemon{demo, in}).ready()
 			evaluateRules(t, [][]scrape{in.recordMetrics(5)},
 				promQuery{expr: fmt.Sprintf(`count_over_time(ALERTS{alertstate="firing",alertname!=%q}[10m])`, expected)},
 				promQuery{expr: "min_over_time(up[10m]) == 0"},

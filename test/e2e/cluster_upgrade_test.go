@@ -9,8 +9,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
+	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
@@ -44,8 +44,7 @@ func (r *drill) upgrade(n *node, binary string) {
 	r.t.Helper()
 	n.stop()
 	n.binary = binary
-	n.start()
-	devstack.Eventually(r.t, readyWithin, func() error { return n.get("/readyz?for=reads", nil) })
+	check(r.t, n.start().await(harness.Readable, readyWithin))
 }
 
 // upgradeDrill starts three nodes under traffic. The first one leads, and the second one has the view shelf.

@@ -2,14 +2,12 @@ package e2e
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"syscall"
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/harness"
 )
 
@@ -88,21 +86,12 @@ func (d *daemon) alive() {
 // ready waits until every view can be read, and all relays, queues and processes run.
 func (d *daemon) ready() {
 	d.in.t.Helper()
-	devstack.Eventually(d.in.t, readyWithin, func() error {
-		d.alive()
-		var s struct {
-			Projectors []struct{ Projector, View, State string }
-		}
-		if err := errors.Join(d.in.get("/readyz", nil), d.in.get("/v1/status", &s)); err != nil {
-			return err
-		}
-		for _, p := range s.Projectors {
-			if p.View == "" && p.State != "running" && p.State != "retrying" && p.State != "waiting" {
-				return fmt.Errorf("%s is %s", p.Projector, p.State)
-			}
-		}
-		return nil
-	})
+	check(d.in.t, d.await(harness.Working, readyWithin))
+}
+
+// await waits until the daemon has reached a stage. It asks with the installation's credential.
+func (d *daemon) await(stage harness.Stage, within time.Duration) error {
+	return d.API(d.in.base, d.in.credential).Await(d.in.t.Context(), stage, within)
 }
 
 // signalTwice sends the signal to stop in order, and then the one to stop at once. It waits until the daemon has

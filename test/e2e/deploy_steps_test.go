@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/internal/backoff"
+	"github.com/lanternist/lanternist/test/harness"
 )
 
 // The kinds of steps of a rollout.
@@ -307,7 +308,7 @@ func (o *rollout) restart(nodes ...*node) {
 		n.start()
 	}
 	for _, n := range nodes {
-		o.eventually(func() error { return n.get("/healthz", nil) })
+		check(o.t, n.last.await(harness.Listening, reachWithin))
 	}
 }
 

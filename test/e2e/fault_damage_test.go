@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -13,8 +14,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
+	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
@@ -91,17 +92,12 @@ func (s *pausable) startFollowingHints(result *faults.Result) (*daemon, string) 
 // serves waits until every view can be read. It returns false if the daemon ends instead.
 func (s *pausable) serves(d *daemon) bool {
 	s.t.Helper()
-	ends := false
-	devstack.Eventually(s.t, readyWithin, func() error {
-		select {
-		case <-d.Ended():
-			ends = true
-			return nil
-		default:
-			return s.get("/readyz", nil)
-		}
-	})
-	return !ends
+	err := d.await(harness.Working, readyWithin)
+	if errors.Is(err, harness.ErrEnded) {
+		return false
+	}
+	check(s.t, err)
+	return true
 }
 
 // stays waits until every view shows everything committed. It returns false if the daemon ends instead, because it may

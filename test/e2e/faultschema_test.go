@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
+	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
@@ -224,7 +225,7 @@ func (s *schemaRun) change(d *daemon, end func()) {
 	s.write(conn, 10)
 	// The sinks may be right already, so nothing else waits for the new daemon. It answers with a status before it
 	// accepts an apply, and a paused view keeps it from being ready.
-	devstack.Eventually(t, readyWithin, func() error { return s.in.get("/v1/views", nil) })
+	check(t, harness.API{URL: s.in.base}.Await(t.Context(), harness.Accepting, readyWithin))
 }
 
 func (s *schemaRun) write(conn *pgx.Conn, n int) {

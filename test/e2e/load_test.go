@@ -21,6 +21,7 @@ import (
 
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
+	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
@@ -132,10 +133,7 @@ func TestFaultFirstLoadKilled(t *testing.T) {
 	}
 	memory = max(memory, d.peakMemory())
 	held := longest()
-	devstack.Eventually(t, 15*time.Minute, func() error {
-		d.alive()
-		return in.get("/readyz", nil)
-	})
+	check(t, d.await(harness.Working, 15*time.Minute))
 	traffic.stop()
 	d.reach()
 	t.Logf("%d documents compared", in.compare(loadTruth))

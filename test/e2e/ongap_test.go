@@ -19,6 +19,7 @@ import (
 	"github.com/lanternist/lanternist/internal/faultpoint"
 	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
@@ -195,7 +196,7 @@ func TestClusterWaitsAtAGap(t *testing.T) {
 	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{settings: []string{"on_gap: wait"}})
-	devstack.Eventually(t, readyWithin, func() error { return c.follower().get("/readyz?for=takeover", &struct{}{}) })
+	check(t, c.follower().last.await(harness.CanTakeOver, readyWithin))
 	c.want(t, 0, "no gap", "source", "accept-gap")
 	c.awaitCheck()
 	c.withoutSource(c.loseSlot)

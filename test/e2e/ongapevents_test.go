@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/migrations"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
@@ -234,7 +235,7 @@ func TestRecoveryIsShownByEveryNode(t *testing.T) {
 	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{})
-	devstack.Eventually(t, readyWithin, func() error { return c.follower().get("/readyz?for=takeover", &struct{}{}) })
+	check(t, c.follower().last.await(harness.CanTakeOver, readyWithin))
 	c.awaitCheck()
 	c.withoutSource(c.loseSlot)
 	c.awaitRecovery(1)

@@ -24,6 +24,7 @@ import (
 
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
@@ -82,10 +83,7 @@ func TestRebuildAndRollbackWhileReadersWatch(t *testing.T) {
 		INSERT INTO makers SELECT i, 'maker ' || i FROM generate_series(0, %[1]d / 10) i;
 		INSERT INTO articles SELECT i, i / 10, 'article ' || i, repeat(md5(i::text), 8), i * 0.25 FROM generate_series(1, %[1]d) i`, articles))
 	d := in.start()
-	devstack.Eventually(t, 20*time.Minute, func() error {
-		d.alive()
-		return in.get("/readyz", nil)
-	})
+	check(t, d.await(harness.Working, 20*time.Minute))
 	first := in.status().generations()
 
 	busy := in.startArticles(articles, rate)

@@ -3,7 +3,6 @@ package e2e
 import (
 	"testing"
 
-	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
 )
@@ -26,10 +25,7 @@ func TestRuleOnOneList(t *testing.T) {
 	in.daemon.stop()
 	binary := harness.Binary(t)
 	in.daemon = in.startBinary(binary)
-	devstack.Eventually(t, readyWithin, func() error {
-		in.daemon.alive()
-		return in.get("/readyz", nil)
-	})
+	check(t, in.daemon.API(in.base, invoicesToken).Await(t.Context(), harness.Working, readyWithin))
 	in.wantRead(in.acme, "/1", "404")
 	in.wantRead(invoicesToken, "/1", "200")
 }

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/jwttest"
 )
@@ -61,10 +60,7 @@ func startInvoices(t *testing.T) *invoices {
 	in.database.Exec(invoicesSchema)
 	in.writeView("", "tenant: user.tenant", "id, status, note")
 	in.daemon = in.startBinary(harness.Binary(t))
-	devstack.Eventually(t, readyWithin, func() error {
-		in.daemon.alive()
-		return in.get("/readyz", nil)
-	})
+	check(t, in.daemon.API(in.base, invoicesToken).Await(t.Context(), harness.Working, readyWithin))
 	return in
 }
 

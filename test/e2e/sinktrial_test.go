@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/internal/servers"
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
+	"github.com/lanternist/lanternist/test/harness"
 )
 
 // sinkFault is a fault of a sink under traffic. During the fault, the daemon is stopped and started again.
@@ -72,10 +73,7 @@ func (x *sinkTrial) run(f *sinkFault) {
 	x.result.Notef("stopped in %.1f s meanwhile", time.Since(began).Seconds())
 	inOrder(x.t, x.d.Log(), `msg=stopping`, `msg="receiving stopped"`, `msg="projectors stopped"`, `msg=stopped`)
 	x.d = x.in.start()
-	devstack.Eventually(x.t, readyWithin, func() error {
-		x.d.alive()
-		return x.in.get("/v1/views", nil)
-	})
+	check(x.t, x.d.await(harness.Accepting, readyWithin))
 	f.heal(x)
 	healed = true
 	began = time.Now()

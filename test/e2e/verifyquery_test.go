@@ -14,6 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/projectors/verify"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
@@ -58,10 +59,7 @@ func TestVerifyQuery(t *testing.T) {
 		fmt.Sprintf(`INSERT INTO parcels SELECT n, n / 10, n / 8.0 FROM generate_series(1, %d) n; ANALYZE`, count))
 	d := in.start()
 	limit := readyWithin + time.Duration(count)*time.Millisecond
-	devstack.Eventually(t, limit, func() error {
-		d.alive()
-		return in.get("/readyz", nil)
-	})
+	check(t, d.await(harness.Working, limit))
 
 	if code, result := in.verifyQuery(limit, "weight", weightQuery); code != 0 || result.Sinks[0].Compared != 3 {
 		t.Errorf("groups: exit code %d, %+v", code, result)

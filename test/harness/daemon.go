@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"os/exec"
 	"strings"
@@ -17,11 +16,8 @@ import (
 	"github.com/lanternist/lanternist/internal/servers"
 )
 
-const (
-	// grace is how long a process gets to write its coverage counters, its goroutines or the rest of its output.
-	grace        = 5 * time.Second
-	pollInterval = 20 * time.Millisecond
-)
+// grace is how long a process gets to write its coverage counters, its goroutines or the rest of its output.
+const grace = 5 * time.Second
 
 // Command describes a process of the program lanternist.
 type Command struct {
@@ -186,37 +182,7 @@ func (d *Daemon) AwaitLog(within time.Duration, texts ...string) bool {
 	return d.log.find(within, texts...)
 }
 
-// AwaitReady blocks until /readyz answers with 200. It returns an error if the process or ctx ends first.
-func (d *Daemon) AwaitReady(ctx context.Context, baseURL string) error {
-	for {
-		err := ready(ctx, baseURL)
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-time.After(pollInterval):
-		case <-d.ended:
-			return fmt.Errorf("the daemon has ended before it was ready: %s", d.State())
-		case <-ctx.Done():
-			return errors.Join(context.Cause(ctx), err)
-		}
-	}
-}
-
-func ready(ctx context.Context, baseURL string) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, baseURL+"/readyz", nil)
-	if err != nil {
-		return err
-	}
-	req.Close = true
-	answer, err := http.DefaultClient.Do(req)
-	if err != nil {
-		return err
-	}
-	defer answer.Body.Close()
-	body, err := io.ReadAll(answer.Body)
-	if err == nil && answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("/readyz: %s: %s", answer.Status, body)
-	}
-	return err
+// API returns the daemon's API, with which a caller waits until the daemon accepts work.
+func (d *Daemon) API(url, credential string) API {
+	return API{URL: url, Credential: credential, Ended: d.ended}
 }

@@ -31,7 +31,7 @@ func TestDaemonEnds(t *testing.T) {
 	if code, err := d.Wait(time.Minute); code != 3 || err != nil || d.Log() != "bye\n" || copied.String() != d.Log() {
 		t.Errorf("code %d, %v, log %q, copy %q", code, err, d.Log(), copied.String())
 	}
-	if d.Stop(time.Minute) == nil || d.AwaitReady(t.Context(), "http://"+Address(t)) == nil {
+	if d.Stop(time.Minute) == nil || !errors.Is(d.API("http://"+Address(t), "").Await(t.Context(), Working, time.Minute), ErrEnded) {
 		t.Error("a process that has ended was stopped, or is ready")
 	}
 	d = Start(t, Command{Binary: "tail", Args: []string{"-f", os.DevNull}})

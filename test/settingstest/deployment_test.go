@@ -157,22 +157,19 @@ func (d *deployment) run(trials []*trial) {
 func (d *deployment) start(trials ...*trial) (stop func()) {
 	cfg := d.configure(trials...)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(d.t.Context()))
-	ended := make(chan error, 1)
-	go func() { ended <- daemon.Serve(ctx, cfg, slog.New(slog.NewTextHandler(d, nil)), daemon.Options{}) }()
-	stop = sync.OnceFunc(func() {
-		cancel()
-		if err := <-ended; err != nil {
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		if err := daemon.Serve(ctx, cfg, slog.New(slog.NewTextHandler(d, nil)), daemon.Options{}); err != nil {
 			d.t.Error(err)
 		}
-	})
+	}()
+	stop = func() {
+		cancel()
+		<-ended
+	}
 	d.t.Cleanup(stop)
-	devstack.Eventually(d.t, 2*time.Minute, func() error {
-		if len(ended) > 0 {
-			d.t.Fatal("the daemon has ended") // stop reports why
-		}
-		_, err := d.get("/readyz")
-		return err
-	})
+	must(d.t, harness.API{URL: "http://" + d.address, Ended: ended}.Await(d.t.Context(), harness.Working, 2*time.Minute))
 	return stop
 }
 

@@ -108,11 +108,11 @@ func (n *node) start() error {
 			n.violated("node %s has ended by itself: %v", n.name, process.State())
 		}
 	}()
-	if err := n.awaitOK("/readyz?for=reads"); err != nil {
+	if err := n.awaitStage(harness.Readable); err != nil {
 		return err
 	}
 	n.down.observe(time.Now(), true)
-	return n.awaitOK("/readyz?for=takeover")
+	return n.awaitStage(harness.CanTakeOver)
 }
 
 func (n *node) hasExited() bool {
@@ -153,18 +153,12 @@ func (n *node) acceptGap() error {
 	return err
 }
 
-func (n *node) awaitOK(path string) error {
-	var last error
-	err := n.await(func() error {
-		if last = n.get(operator, path, new([]byte)); n.hasExited() {
-			return nil
-		}
-		return last
-	})
-	if err != nil {
-		return err
+// awaitStage waits until the node's daemon has reached a stage.
+func (n *node) awaitStage(stage harness.Stage) error {
+	if err := n.process.API(n.url, operator).Await(n.ctx, stage, patience); err != nil {
+		return fmt.Errorf("node %s: %w", n.name, err)
 	}
-	return last
+	return nil
 }
 
 // hasOutage returns an error unless the status names a reason why the source is not read.

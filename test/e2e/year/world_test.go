@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/devstack/redisstack"
 	"github.com/lanternist/lanternist/test/faultproxy"
+	"github.com/lanternist/lanternist/test/harness"
 )
 
 //go:embed testdata/schema.sql
@@ -75,8 +76,7 @@ func startWorld(r *run) *world {
 	r.must(y.writeURLs())
 	for _, n := range y.nodes {
 		r.must(n.start())
-		r.must(n.awaitOK("/readyz"))
-		r.must(n.awaitOK("/v1/processes/checkout"))
+		r.must(n.awaitStage(harness.Working))
 	}
 	return y
 }
@@ -138,7 +138,7 @@ func (y *world) settle() (e Event) {
 	}))
 	y.newSystem = false
 	for _, n := range y.nodes {
-		y.must(n.awaitOK("/readyz?for=takeover"))
+		y.must(n.awaitStage(harness.CanTakeOver))
 	}
 	y.shop.open.Lock()
 	defer y.shop.open.Unlock()
