@@ -2,6 +2,7 @@ package deadletter
 
 import (
 	"errors"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -32,5 +33,18 @@ func TestIDThatIsNotUTF8(t *testing.T) {
 	const format3 = `{"id":"x","projector":"notes.search","document_id":"b\ufffd","offset":4,"format":3,"raw_id":"Yuk="}`
 	if l, err := decode("x", []byte(format3)); err != nil || l.DocumentID != "b\xe9" {
 		t.Errorf("the stored letter has the id %q: %v", l.DocumentID, err)
+	}
+}
+
+// Letters of format 1 have no number.
+func TestFirstFormatIsRead(t *testing.T) {
+	const format1 = `{"id":"x","projector":"orders.cache","view":"orders","generation":2,"document_id":"42","offset":7,` +
+		`"payload_size":9,"reason":"refused","class":"permanent","attempts":3}`
+	want := Letter{
+		ID: "x", Projector: "orders.cache", View: "orders", Generation: 2, DocumentID: "42", Offset: 7,
+		PayloadSize: 9, Reason: "refused", Class: "permanent", Attempts: 3,
+	}
+	if got, err := decode("x", []byte(format1)); err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("the letter is %+v, want %+v: %v", got, want, err)
 	}
 }
