@@ -9,8 +9,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
+	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
@@ -44,8 +44,7 @@ func (r *drill) upgrade(n *node, binary string) {
 	r.t.Helper()
 	n.stop()
 	n.binary = binary
-	n.start()
-	devstack.Eventually(r.t, readyWithin, func() error { return n.get("/readyz?for=reads", nil) })
+	check(r.t, n.start().await(harness.Readable, readyWithin))
 }
 
 // upgradeDrill starts three nodes under traffic. The first one leads, and the second one has the view shelf.
@@ -60,7 +59,7 @@ func upgradeDrill(t *testing.T) *drill {
 
 // TestFaultClusterUpgrade upgrades the followers and then the leader.
 func TestFaultClusterUpgrade(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-upgrades")
+	testplan.Subject(t, "cluster/versions")
 	faults.Cause(t, faults.Fault{
 		ID: "cluster-upgrade", Area: "Process", Answer: clusterAnswer,
 		Fault: "The nodes are restarted with a later version, one at a time", Promise: "No view is built again. " + clusterPromise,
@@ -80,7 +79,7 @@ func TestFaultClusterUpgrade(t *testing.T) {
 // TestFaultClusterUpgradeRebuilds upgrades to a version that must build all views again. Each version leads while the
 // other one is running.
 func TestFaultClusterUpgradeRebuilds(t *testing.T) {
-	testplan.Subject(t, "faults-cluster-upgrades")
+	testplan.Subject(t, "cluster/versions")
 	faults.Cause(t, faults.Fault{
 		ID: "cluster-upgrade-rebuilds", Area: "Process", Answer: clusterAnswer,
 		Fault:   "The nodes are restarted with a later version that compiles the views differently",

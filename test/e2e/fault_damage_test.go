@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -13,8 +14,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/faults"
+	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
@@ -91,17 +92,12 @@ func (s *pausable) startFollowingHints(result *faults.Result) (*daemon, string) 
 // serves waits until every view can be read. It returns false if the daemon ends instead.
 func (s *pausable) serves(d *daemon) bool {
 	s.t.Helper()
-	ends := false
-	devstack.Eventually(s.t, readyWithin, func() error {
-		select {
-		case <-d.Ended():
-			ends = true
-			return nil
-		default:
-			return s.get("/readyz", nil)
-		}
-	})
-	return !ends
+	err := d.await(harness.Working, readyWithin)
+	if errors.Is(err, harness.ErrEnded) {
+		return false
+	}
+	check(s.t, err)
+	return true
 }
 
 // stays waits until every view shows everything committed. It returns false if the daemon ends instead, because it may
@@ -171,7 +167,7 @@ func worked(t *testing.T, more ...string) *pausable {
 }
 
 func TestFaultJournalTornTail(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "journal-torn-tail", Area: "Journal",
@@ -201,7 +197,7 @@ func TestFaultJournalTornTail(t *testing.T) {
 }
 
 func TestFaultJournalBitFlipped(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "journal-bit-flipped", Area: "Journal",
@@ -238,7 +234,7 @@ func TestFaultJournalBitFlipped(t *testing.T) {
 }
 
 func TestFaultJournalTruncated(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "journal-truncated", Area: "Journal",
@@ -256,7 +252,7 @@ func TestFaultJournalTruncated(t *testing.T) {
 }
 
 func TestFaultJournalFileMissing(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "journal-file-missing", Area: "Journal",
@@ -276,7 +272,7 @@ func TestFaultJournalFileMissing(t *testing.T) {
 }
 
 func TestFaultMirrorTableDamaged(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "mirror-table-damaged", Area: "Mirror",
@@ -311,7 +307,7 @@ func (s *pausable) rebuiltAfterDamage(d *daemon, result *faults.Result) *daemon 
 }
 
 func TestFaultArchiveFileDamaged(t *testing.T) {
-	testplan.Subject(t, "faults-journal")
+	testplan.Subject(t, "faults/journal")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "archive-file-damaged", Area: "Archive",
@@ -351,7 +347,7 @@ func TestFaultArchiveFileDamaged(t *testing.T) {
 }
 
 func TestFaultSinkCheckpointDamaged(t *testing.T) {
-	testplan.Subject(t, "faults-sinks")
+	testplan.Subject(t, "faults/sinks")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "sink-checkpoint-damaged", Area: "Sinks",

@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/migrations"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
@@ -106,7 +107,7 @@ func (c gapCluster) awaitRecovery(number int) wire.Recovery {
 }
 
 func TestSagasAfterLostCommits(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	primary := devstack.PostgresServer(t, servers.PostgresOptions{})
 	standby := primary.Standby(t)
@@ -145,7 +146,7 @@ func TestSagasAfterLostCommits(t *testing.T) {
 }
 
 func TestGapWithoutOldRowsRepeatsEvents(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	for name, lose := range map[string]func(trips){
 		"lost mirror": func(c trips) {
@@ -179,7 +180,7 @@ func TestGapWithoutOldRowsRepeatsEvents(t *testing.T) {
 }
 
 func TestSagasOutlastTheSource(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	c := startTrips(t, nil, inPostgres)
 	n := c.nodes[0]
@@ -231,10 +232,10 @@ func TestSagasOutlastTheSource(t *testing.T) {
 }
 
 func TestRecoveryIsShownByEveryNode(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{})
-	devstack.Eventually(t, readyWithin, func() error { return c.follower().get("/readyz?for=takeover", &struct{}{}) })
+	check(t, c.follower().last.await(harness.CanTakeOver, readyWithin))
 	c.awaitCheck()
 	c.withoutSource(c.loseSlot)
 	c.awaitRecovery(1)
@@ -251,7 +252,7 @@ func TestRecoveryIsShownByEveryNode(t *testing.T) {
 }
 
 func TestNewJournalDoesNotBlockAQueue(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "source/recovery")
 	t.Parallel()
 	for _, onGap := range []string{"recover", "exit"} {
 		t.Run(onGap, func(t *testing.T) {

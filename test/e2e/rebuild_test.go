@@ -24,6 +24,7 @@ import (
 
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
@@ -61,7 +62,7 @@ fields:
 // views, and clients read random documents. None may be missing or older than a token, and no request may fail. The
 // test prints the rate of the rebuild and that of bulk requests with the same documents.
 func TestRebuildAndRollbackWhileReadersWatch(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	articles, rate := testplan.Size(4000, 10_000), busyRate() // documents of each view
 	if text := os.Getenv("LANTERNIST_E2E_REBUILD_DOCUMENTS"); text != "" {
@@ -82,10 +83,7 @@ func TestRebuildAndRollbackWhileReadersWatch(t *testing.T) {
 		INSERT INTO makers SELECT i, 'maker ' || i FROM generate_series(0, %[1]d / 10) i;
 		INSERT INTO articles SELECT i, i / 10, 'article ' || i, repeat(md5(i::text), 8), i * 0.25 FROM generate_series(1, %[1]d) i`, articles))
 	d := in.start()
-	devstack.Eventually(t, 20*time.Minute, func() error {
-		d.alive()
-		return in.get("/readyz", nil)
-	})
+	check(t, d.await(harness.Working, 20*time.Minute))
 	first := in.status().generations()
 
 	busy := in.startArticles(articles, rate)

@@ -3,14 +3,13 @@ package e2e
 import (
 	"testing"
 
-	"github.com/lanternist/lanternist/test/devstack"
 	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
 // TestRuleOnOneList has a rule that invoice 1 meets only through two different elements of a list.
 func TestRuleOnOneList(t *testing.T) {
-	testplan.Subject(t, "access")
+	testplan.Subject(t, "views/access")
 	t.Parallel()
 	const (
 		peers   = "peers: {many: public.invoices, on: {region: region}, fields: [id, tenant]}"
@@ -26,10 +25,7 @@ func TestRuleOnOneList(t *testing.T) {
 	in.daemon.stop()
 	binary := harness.Binary(t)
 	in.daemon = in.startBinary(binary)
-	devstack.Eventually(t, readyWithin, func() error {
-		in.daemon.alive()
-		return in.get("/readyz", nil)
-	})
+	check(t, in.daemon.API(in.base, invoicesToken).Await(t.Context(), harness.Working, readyWithin))
 	in.wantRead(in.acme, "/1", "404")
 	in.wantRead(invoicesToken, "/1", "200")
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/projectors/verify"
 	"github.com/lanternist/lanternist/test/devstack"
+	"github.com/lanternist/lanternist/test/harness"
 	"github.com/lanternist/lanternist/test/testplan"
 )
 
@@ -38,7 +39,7 @@ postgres:
 // TestVerifyQuery compares a view with its SQL under writes, and then with SQL that differs in three rows. With
 // LANTERNIST_VERIFY_DOCUMENTS, the view has that many documents, and is only in Postgres.
 func TestVerifyQuery(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	count, view, sinks := 1200, parcelView+"search:\ncache:\n", 3
 	if text := os.Getenv("LANTERNIST_VERIFY_DOCUMENTS"); text != "" {
@@ -58,10 +59,7 @@ func TestVerifyQuery(t *testing.T) {
 		fmt.Sprintf(`INSERT INTO parcels SELECT n, n / 10, n / 8.0 FROM generate_series(1, %d) n; ANALYZE`, count))
 	d := in.start()
 	limit := readyWithin + time.Duration(count)*time.Millisecond
-	devstack.Eventually(t, limit, func() error {
-		d.alive()
-		return in.get("/readyz", nil)
-	})
+	check(t, d.await(harness.Working, limit))
 
 	if code, result := in.verifyQuery(limit, "weight", weightQuery); code != 0 || result.Sinks[0].Compared != 3 {
 		t.Errorf("groups: exit code %d, %+v", code, result)
@@ -157,7 +155,7 @@ func writeParcels(t *testing.T, database *devstack.Database, random *rand.Rand, 
 }
 
 func TestUnsettledDocumentFailsTheComparison(t *testing.T) {
-	testplan.Subject(t, "views")
+	testplan.Subject(t, "views/documents")
 	t.Parallel()
 	s := installSagas(t, devstack.Postgres(t))
 	s.Exec("CREATE TABLE counters (id int PRIMARY KEY, n bigint); INSERT INTO counters VALUES (1, 0)")
