@@ -71,7 +71,7 @@ func describe(ctx context.Context, conn *pgx.Conn, cfg Config, tx *openTransacti
 	} else {
 		deduce(table, candidates)
 		if now != nil && table.Width == 0 {
-			guessByPosition(table, candidates[0], candidates[1:])
+			GuessByPosition(table, candidates[0], candidates[1:])
 		}
 	}
 	table.Key = streamKey(rel, table, candidates)
@@ -215,10 +215,10 @@ func guessNumbers(table *row.Schema, candidates []*row.Schema) {
 	}
 }
 
-// guessByPosition sets the likely numbers of columns whose names no check has seen. now is the catalog's definition, and
+// GuessByPosition sets the likely numbers of columns whose names no check has seen. now is the catalog's definition, and
 // known has the newest first. A column that the table had before its migrations, and still has, is in every definition
 // between them.
-func guessByPosition(table, now *row.Schema, known []*row.Schema) {
+func GuessByPosition(table, now *row.Schema, known []*row.Schema) {
 	was := now
 	if at := slices.IndexFunc(known, func(s *row.Schema) bool { return s.Width > 0 && !sameShape(s, now) }); at >= 0 {
 		was = known[at]

@@ -67,7 +67,7 @@ func TestGuessByPosition(t *testing.T) {
 		}
 		known := []*row.Schema{now, table(c.was)} // a start has registered the catalog's definition
 		deduce(sent, append([]*row.Schema{now}, known...))
-		guessByPosition(sent, now, known)
+		GuessByPosition(sent, now, known)
 		if !slices.EqualFunc(sent.Columns, c.want, func(c row.Column, want int16) bool { return c.Likely == want }) {
 			t.Errorf("%s, between %s and %s: got %+v, want %v", c.sent, c.was, c.now, sent.Columns, c.want)
 		}

@@ -1,6 +1,7 @@
 package ingest
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -70,6 +71,20 @@ func storedShapes(ctx context.Context, store control.Store) (map[uint32]*cdc.Sha
 		return wrapped(keyShape+name, err)
 	})
 	return shapes, wrapped("read the shapes of captured tables", err)
+}
+
+// LastChecked returns the definitions that tables had at the last check of the catalog. A table without a stored shape
+// keeps its definition.
+func LastChecked(ctx context.Context, store control.Store, tables []*row.Schema) ([]*row.Schema, error) {
+	tables = slices.Clone(tables)
+	for i, now := range tables {
+		var was storedShape
+		if _, err := jsonrecord.Read(ctx, store, shapeKey(now.OID), shapeFormat, &was); err != nil {
+			return nil, err
+		}
+		tables[i] = cmp.Or(was.Definition, now)
+	}
+	return tables, nil
 }
 
 // kindOutdated is stored as the kind of a shape whose rows were dropped. No shape of the source equals such a one.

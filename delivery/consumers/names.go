@@ -1,11 +1,11 @@
 package consumers
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"sync"
 
+	"github.com/lanternist/lanternist/delivery/columnname"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
@@ -19,7 +19,7 @@ type Reading struct {
 	// Mentions reports whether a filter has the name of a table. Default: it has none.
 	Mentions func(*row.Schema) bool
 	// Columns returns the columns that are read in the changes of a type.
-	Columns func(eventType string) []ColumnUse
+	Columns func(eventType string) columnname.Uses
 }
 
 // Tables has what is known about the tables of a deployment.
@@ -28,7 +28,17 @@ type Tables struct {
 	Captured func() []*row.Schema
 	// Applied has the tables as they were when the file was applied. The registry may not know their names yet.
 	Applied  []*row.Schema
-	Bindings Bindings
+	Bindings columnname.Bindings
+}
+
+// Bind updates the bindings for a file that is applied to some tables. See columnname.Bindings.Next.
+func (t *Tables) Bind(file string, names []string, tables []*row.Schema) {
+	t.Bindings = t.Bindings.Next(file, names, tables, func(oid uint32) (versions []*row.Schema) {
+		if latest, ok := t.Registry.Latest(oid); ok && !t.Registry.Ended(latest) {
+			versions, _ = t.Registry.Era(latest)
+		}
+		return versions
+	})
 }
 
 // Names compares the names in a file with those in the changes of tables. A change from before a rename is read with
@@ -79,13 +89,10 @@ func (n *Names) table(ev *event.Event, isNew bool) (*row.Schema, error) {
 	h := n.historyOf(s)
 	named, err := n.nameTable(ev.Op, s, h)
 	if typ := event.Type(ev.Op, named); err == nil && ev.Op != event.Truncate && n.reading.Reads(typ) {
-		uses := columnUses(n.reading.Columns(typ))
-		named = uses.number(named, h)
-		for i := 0; i < len(uses) && err == nil; i++ {
-			named, err = n.tables.Bindings.rename(named, uses[i], h)
+		uses := n.reading.Columns(typ)
+		if named, err = n.tables.Bindings.Rename(named, uses, h); err == nil {
+			err = uses.Check(named, h, n.isInAnyTable)
 		}
-		named = uses.rename(named, h.later)
-		err = cmp.Or(err, uses.check(named, h, n.isInAnyTable))
 	}
 	if err != nil {
 		return s, err
@@ -138,29 +145,14 @@ func (n *Names) Synonyms(eventType string) (types []string) {
 
 var rowOps = []event.Op{event.Insert, event.Update, event.Delete, event.Truncate, event.Existing}
 
-// history has definitions of one table.
-type history struct {
-	all    []*row.Schema // the oldest first
-	later  []*row.Schema // those that may follow a certain one, the newest first
-	latest *row.Schema
-}
-
-func (n *Names) historyOf(s *row.Schema) (h history) {
+func (n *Names) historyOf(s *row.Schema) columnname.History {
 	all, latest := n.tables.Registry.Era(s)
+	h := columnname.HistoryOf(s, all, latest)
 	for _, applied := range n.tables.Applied {
 		if applied.OID == s.OID && !slices.ContainsFunc(all, func(v *row.Schema) bool { return sameName(v, applied) }) {
-			h.later = append(h.later, applied)
+			h.Later = slices.Insert(h.Later, 0, applied)
 		}
 	}
-	if latest != nil { // after a migration was taken back, it has a low ID
-		h.later = append(h.later, latest)
-	}
-	for _, v := range slices.Backward(all) {
-		if v.ID > s.ID {
-			h.later = append(h.later, v)
-		}
-	}
-	h.all, h.latest = all, cmp.Or(latest, s)
 	return h
 }
 
@@ -185,16 +177,16 @@ func (n *Names) interestIn(op event.Op, s *row.Schema) interest {
 
 // nameTable returns s with the name of its table that the file has. It fails if that is an earlier one. A name that
 // passes from one table to another does not count, because the file means the table that has it at the time.
-func (n *Names) nameTable(op event.Op, s *row.Schema, h history) (*row.Schema, error) {
+func (n *Names) nameTable(op event.Op, s *row.Schema, h columnname.History) (*row.Schema, error) {
 	own := n.interestIn(op, s)
-	for _, later := range h.later {
+	for _, later := range h.Later {
 		if n.interestIn(op, later) > own && !n.wasNameOfAnother(later) {
 			named := *s
 			named.Namespace, named.Name = later.Namespace, later.Name
 			return &named, nil
 		}
 	}
-	for _, earlier := range h.all {
+	for _, earlier := range h.All {
 		if earlier.ID < s.ID && n.interestIn(op, earlier) > own && !isNameOfAnother(n.tables.Captured(), earlier) {
 			return s, fmt.Errorf("table %s is now %s; write %s in place of %s",
 				earlier.QualifiedName(), s.QualifiedName(), event.Type(op, s), event.Type(op, earlier))

@@ -197,7 +197,7 @@ func TestNamesMeanTheColumnsOfTheirApply(t *testing.T) {
 			for _, use := range rules.Columns() {
 				names = append(names, use.Column)
 			}
-			tables.Bindings = tables.Bindings.Next(step, names, registry.Tables(), registry)
+			tables.Bind(step, names, registry.Tables())
 		}
 		check(t, store.Close())
 		set, err := consumers.New(map[string]consumers.Config{"c": {}}, nil)
@@ -242,7 +242,7 @@ func (m *migrations) insert(s *row.Schema) *event.Event {
 
 // apply returns the route of a file that selects the rows in which a column is over 5.
 func (m *migrations) apply(column string) (*Route, *consumers.Names) {
-	m.Bindings = m.Bindings.Next(column, []string{column}, m.Registry.Tables(), m.Registry)
+	m.Bind(column, []string{column}, m.Registry.Tables())
 	set, err := consumers.New(map[string]consumers.Config{"c": {}}, nil)
 	check(m.T, err)
 	consumer, err := set.Get("c")

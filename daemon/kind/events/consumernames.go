@@ -5,10 +5,9 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"math"
 	"slices"
 
-	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/cdc/ingest"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/delivery/consumers"
 	"github.com/lanternist/lanternist/delivery/envelopes"
@@ -21,7 +20,7 @@ import (
 	"github.com/lanternist/lanternist/store/control"
 )
 
-// BindingRecords begins the keys of consumers.Bindings in the control store. The name of the object follows.
+// BindingRecords begins the keys of columnname.Bindings in the control store. The name of the object follows.
 const BindingRecords = "deployment/columns/"
 
 // BindColumns returns the tables with which the names in an object's file are compared. names are the columns that it
@@ -42,7 +41,7 @@ func BindColumns(ctx context.Context, h *kind.Host, t kind.Target, def *kind.Def
 	if err != nil {
 		return tables, fmt.Errorf("read which columns %s reads: %w", def.Name, err)
 	}
-	tables.Bindings = tables.Bindings.Next(file, names, present, h.Registry)
+	tables.Bind(file, names, present)
 	def.Rules += fmt.Sprint(tables.Bindings.Numbers)
 	def.Open = func(ctx context.Context, o kind.Opening) (*kind.Instance, error) {
 		if err := jsonrecord.Write(ctx, h.Control, key, tables.Bindings); err != nil {
@@ -53,24 +52,13 @@ func BindColumns(ctx context.Context, h *kind.Host, t kind.Target, def *kind.Def
 	return tables, nil
 }
 
-// shapeRecords and an OID are the key under which package ingest stores the cdc.Shape that it has last checked.
-const shapeRecords = "ingest/shape/"
-
 // tablesLastRead returns tables as they were before the daemon stopped, or unchanged if the object is new. Older
 // releases stored no bindings, and the registry already has the migrations that ran since the stop.
 func tablesLastRead(ctx context.Context, store control.Store, object string, tables []*row.Schema) ([]*row.Schema, error) {
 	if _, exists, err := store.Get(ctx, kind.StreamCheckpoints+object); !exists {
 		return tables, err
 	}
-	tables = slices.Clone(tables)
-	for i, now := range tables {
-		var was cdc.Shape
-		if _, err := jsonrecord.Read(ctx, store, fmt.Sprint(shapeRecords, now.OID), math.MaxInt, &was); err != nil { // all formats have the definition
-			return nil, err
-		}
-		tables[i] = cmp.Or(was.Definition, now)
-	}
-	return tables, nil
+	return ingest.LastChecked(ctx, store, tables)
 }
 
 // AdmitNames returns the error with which a projector waits before a change that lacks a name of its file, or nil.

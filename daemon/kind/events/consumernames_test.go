@@ -53,7 +53,7 @@ func TestStartWithoutBindingsAfterASwap(t *testing.T) {
 		"a swap before the stop":     {"relay.old", ba, []int16{2}},
 		"a new consumer":             {"relay.new", ab, []int16{2}},
 	} {
-		must(jsonrecord.Write(ctx, store, shapeRecords+"9", cdc.Shape{Definition: c.atStop}))
+		must(jsonrecord.Write(ctx, store, "ingest/shape/9", cdc.Shape{Definition: c.atStop}))
 		def := &kind.Definition{Object: plan.Object{Name: c.object}}
 		tables, err := BindColumns(ctx, h, kind.Target{Now: oneTable{table: ba}}, def, []string{"a"})
 		must(err)

@@ -3,6 +3,7 @@ package processes
 import (
 	"slices"
 
+	"github.com/lanternist/lanternist/delivery/columnname"
 	"github.com/lanternist/lanternist/delivery/consumers"
 	"github.com/lanternist/lanternist/eventstore/process"
 )
@@ -12,9 +13,9 @@ func namesOf(p *process.Process, tables consumers.Tables) *consumers.Names {
 	types := p.Types()
 	return consumers.NewNames(consumers.Reading{
 		Reads: func(eventType string) bool { return slices.Contains(types, eventType) },
-		Columns: func(eventType string) (uses []consumers.ColumnUse) {
+		Columns: func(eventType string) (uses columnname.Uses) {
 			for _, use := range p.ColumnUses(eventType) {
-				uses = append(uses, consumers.ColumnUse(use))
+				uses = append(uses, columnname.Use(use))
 			}
 			return uses
 		},

@@ -1,4 +1,4 @@
-package consumers
+package columnname
 
 import (
 	"slices"

@@ -1,56 +1,45 @@
-package consumers
+package columnname
 
 import (
 	"fmt"
 	"slices"
 
+	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/row"
 )
 
-// ColumnUse is a column that a setting reads in the changes of tables.
-type ColumnUse struct {
+// Use is a column that a setting reads in the changes of tables.
+type Use struct {
 	Setting, Column string
 	// Optional reports that the setting expects changes without the column, as a test with has does.
 	Optional bool
 }
 
-type columnUses []ColumnUse
+// Uses has the columns that one file reads.
+type Uses []Use
 
 // has reports whether a setting names a column. One that has both names of a renamed column reads all its changes.
-func (uses columnUses) has(setting, column string) bool {
-	return slices.ContainsFunc(uses, func(u ColumnUse) bool { return u.Setting == setting && u.Column == column })
+func (uses Uses) has(setting, column string) bool {
+	return slices.ContainsFunc(uses, func(u Use) bool { return u.Setting == setting && u.Column == column })
 }
 
-// number returns s with likely numbers from the positions of its columns, if it lacks a used name. Older releases stored
-// no number for a name that existed only between two migrations. The columns that an earlier definition shares with the
-// latest are in every definition between them, so they are the columns of s if it has no others.
-func (uses columnUses) number(s *row.Schema, h history) *row.Schema {
-	if s.Width != 0 || !slices.ContainsFunc(uses, func(u ColumnUse) bool { return s.Column(u.Column) < 0 }) {
+// number returns a copy of s with likely column numbers, if s lacks a used name and has a column without any number.
+// Older releases stored no number for a name that existed only between two migrations.
+func (uses Uses) number(s *row.Schema, h History) *row.Schema {
+	if s.Width != 0 || !slices.ContainsFunc(s.Columns, func(c row.Column) bool { return c.Likely == 0 }) ||
+		!slices.ContainsFunc(uses, func(u Use) bool { return s.Column(u.Column) < 0 }) {
 		return s
 	}
-	for i, was := range h.all {
-		isLatest := slices.EqualFunc(was.Columns, h.latest.Columns, func(a, b row.Column) bool { return a.Name == b.Name })
-		if was.ID >= s.ID || i > 0 && isLatest { // the catalog's definition may be registered before the stream's older one
-			continue
-		}
-		kept := slices.DeleteFunc(slices.Clone(h.latest.Columns), func(c row.Column) bool {
-			return c.Number == 0 || !slices.ContainsFunc(was.Columns, func(old row.Column) bool { return old.Number == c.Number })
-		})
-		fits := func(c, k row.Column) bool { return c.Type.OID == k.Type.OID && (c.Likely == 0 || c.Likely == k.Number) }
-		if slices.EqualFunc(s.Columns, kept, fits) {
-			numbered := *s
-			numbered.Columns = slices.Clone(s.Columns)
-			for at := range kept {
-				numbered.Columns[at].Likely = kept[at].Number
-			}
-			return &numbered
-		}
-	}
-	return s
+	known := slices.DeleteFunc(slices.Clone(h.All), func(v *row.Schema) bool { return v.ID >= s.ID })
+	slices.Reverse(known)
+	numbered := *s
+	numbered.Columns = slices.Clone(s.Columns)
+	cdc.GuessByPosition(&numbered, h.Latest, known)
+	return &numbered
 }
 
 // rename returns s with the used names that its columns have in later definitions, or s itself if there are none.
-func (uses columnUses) rename(s *row.Schema, later []*row.Schema) *row.Schema {
+func (uses Uses) rename(s *row.Schema, later []*row.Schema) *row.Schema {
 	for _, use := range uses {
 		for _, v := range later {
 			there := v.Column(use.Column)
@@ -67,15 +56,15 @@ func (uses columnUses) rename(s *row.Schema, later []*row.Schema) *row.Schema {
 	return s
 }
 
-// check returns an error for the first used column that s lacks. A column that the table never had is no error if it
+// Check returns an error for the first used column that s lacks. A column that the table never had is no error if it
 // is meant for another table.
-func (uses columnUses) check(s *row.Schema, h history, isInAnyTable func(column string) bool) error {
+func (uses Uses) Check(s *row.Schema, h History, isInAnyTable func(column string) bool) error {
 	for _, use := range uses {
 		if s.Column(use.Column) >= 0 {
 			continue
 		}
 		at, presence := -1, row.Nameless
-		known := lastNamed(h.all, use.Column)
+		known := lastNamed(h.All, use.Column)
 		if known != nil {
 			at, presence = s.Locate(known)
 		}
@@ -85,8 +74,8 @@ func (uses columnUses) check(s *row.Schema, h history, isInAnyTable func(column 
 			continue
 		case at >= 0:
 			name := s.Columns[at].Name
-			if now, _ := h.latest.Locate(known); now >= 0 { // it may have been renamed again
-				name = h.latest.Columns[now].Name
+			if now, _ := h.Latest.Locate(known); now >= 0 { // it may have been renamed again
+				name = h.Latest.Columns[now].Name
 			}
 			why = fmt.Sprintf("is now %q; write that name", name)
 		case use.Optional, known == nil && isInAnyTable(use.Column):
@@ -95,7 +84,7 @@ func (uses columnUses) check(s *row.Schema, h history, isInAnyTable func(column 
 			why = "does not exist; correct the name, or run the migration that renames a column to it"
 		case presence == row.NotYet:
 			why = "was added after the next change; test for it with has(), and decide about such changes by other columns"
-		case presence == row.Nameless && h.latest.Column(use.Column) >= 0:
+		case presence == row.Nameless && h.Latest.Column(use.Column) >= 0:
 			why = "is missing or has another name in the next change; test for it with has(), and read the other name or other columns in such changes"
 		default:
 			why = "was dropped; remove it, or test for it with has()"
