@@ -160,7 +160,7 @@ func (n *Daemon) begin(ctx context.Context, t *target, p *plan.Plan) error {
 		}
 		n.logAccess(p)
 	}
-	if err := n.host.objects.setTarget(ctx, t.config, t.objects, p.KeepData, p.DeleteBacklogs...); err != nil {
+	if err := n.host.objects.setTarget(ctx, t.config, t.tables, t.objects, p.KeepData, p.DeleteBacklogs...); err != nil {
 		if leader == nil && len(p.Access) > 0 {
 			err = fmt.Errorf("%w; only the changes of access are in force", err)
 		}

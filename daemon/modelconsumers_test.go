@@ -161,7 +161,7 @@ func (m *consumerModel) begin(p *modelDaemon, t modelConsumers, o plan.Options) 
 		return err
 	}
 	defer p.steps.Wake()
-	return p.host.objects.setTarget(p.ctx, cfg, wanted, o.KeepData, strings.Split(o.DeleteBacklogs, ",")...)
+	return p.host.objects.setTarget(p.ctx, cfg, tables, wanted, o.KeepData, strings.Split(o.DeleteBacklogs, ",")...)
 }
 
 // mustApply applies a configuration. When apply has ended, no object may need a step.

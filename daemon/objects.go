@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
+	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/control"
 )
 
@@ -131,7 +132,7 @@ func (s *objectSet) wanted(ctx context.Context, t kind.Target) (all []deployedOb
 
 // setTarget makes the wanted objects the target. When it returns, a new one misses no later event, even after a crash.
 // deleted names removed objects whose data must not be kept. The caller must wake the scheduler.
-func (s *objectSet) setTarget(ctx context.Context, cfg *config.Config, wanted []deployedObject, keepData bool, deleted ...string) error {
+func (s *objectSet) setTarget(ctx context.Context, cfg *config.Config, tables []*row.Schema, wanted []deployedObject, keepData bool, deleted ...string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	next, err := s.next(ctx, wanted, keepData, deleted)
@@ -140,7 +141,7 @@ func (s *objectSet) setTarget(ctx context.Context, cfg *config.Config, wanted []
 	}
 	for _, k := range s.kinds {
 		if k.Record != nil {
-			if err := k.Record(ctx, cfg); err != nil {
+			if err := k.Record(ctx, cfg, tables); err != nil {
 				return err
 			}
 		}

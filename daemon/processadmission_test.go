@@ -87,7 +87,7 @@ func TestAppliedServiceRepeatsBlockedCalls(t *testing.T) {
 	cfg := adoptSettings(now, file)
 	wanted, err := p.host.objects.wanted(p.ctx, kind.Target{Config: cfg, File: file, Now: now})
 	m.check(err)
-	m.check(p.host.objects.setTarget(p.ctx, cfg, wanted, false))
+	m.check(p.host.objects.setTarget(p.ctx, cfg, nil, wanted, false))
 	p.steps.Wake()
 	m.returns(p, "1", "SELECT count(*) FROM lanternist.pending WHERE kind = 'call' AND due <= now()")
 }

@@ -97,7 +97,7 @@ func (m *processModel) prepare(p *modelDaemon, all modelProcesses) (begin func()
 	wanted, err := p.host.objects.wanted(p.ctx, kind.Target{Config: cfg, File: file, Now: now})
 	return func() error {
 		defer p.steps.Wake()
-		return p.host.objects.setTarget(p.ctx, cfg, wanted, false)
+		return p.host.objects.setTarget(p.ctx, cfg, nil, wanted, false)
 	}, err
 }
 

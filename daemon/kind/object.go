@@ -22,7 +22,8 @@ type ObjectKind struct {
 	// The remaining fields are optional.
 
 	// Record stores what a configuration changes, just before an apply makes it the target. Its error ends the apply.
-	Record func(context.Context, *config.Config) error
+	// tables is Target.Tables.
+	Record func(ctx context.Context, cfg *config.Config, tables []*row.Schema) error
 	// Adopted is called when a configuration that Wanted has accepted becomes the target, before any step for it.
 	Adopted func(*config.Config)
 	// Stored returns the names of the objects that have data in the control store. The daemon calls it at the start.

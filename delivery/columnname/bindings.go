@@ -103,8 +103,11 @@ func (b Bindings) rename(s *row.Schema, use Use, h History) (*row.Schema, error)
 	isBound := func(v *row.Schema) bool { return slices.Contains(numbers, numberOf(v, use.Column)) }
 	// The latest definition counts as the last one. Its ID is low if a migration was reverted.
 	earlier := slices.DeleteFunc(slices.Clone(h.All), func(v *row.Schema) bool { return v.ID >= s.ID && s.ID != h.Latest.ID })
-	if slices.ContainsFunc(earlier, isBound) && numberOf(h.Latest, use.Column) != 0 && !isBound(h.Latest) {
-		return s, checkSwap(s, use, earlier)
+	if slices.ContainsFunc(earlier, isBound) && !isBound(h.Latest) {
+		// An apply cannot bind a name that the table no longer has. The bound column is then read in spite of a swap.
+		if err := checkSwap(s, use, earlier); err == nil || numberOf(h.Latest, use.Column) != 0 {
+			return s, err
+		}
 	}
 	if bound < 0 {
 		return s, nil

@@ -77,6 +77,12 @@ func (d *deployment) check(err error) {
 // apply puts a rule, unless it is "", and outboxes in force. Only the stored history links them to the earlier ones.
 func (d *deployment) apply(rule string, outboxes ...envelopes.Outbox) {
 	d.t.Helper()
+	d.adopt(d.present(), rule, outboxes...)
+}
+
+// adopt is apply with the applied tables. They are nil for a start.
+func (d *deployment) adopt(applied []*row.Schema, rule string, outboxes ...envelopes.Outbox) {
+	d.t.Helper()
 	cfg := envelopes.Config{Outboxes: outboxes, Tables: d.present, Versions: d.versions}
 	var err error
 	if rule != "" {
@@ -84,7 +90,7 @@ func (d *deployment) apply(rule string, outboxes ...envelopes.Outbox) {
 	}
 	var history envelopes.History
 	d.check(errors.Join(err, envelopes.CheckRules(cfg.Rules, d.present(), d.versions), json.Unmarshal(d.stored, &history)))
-	cfg.History, err = history.Next(cfg, transaction(d.commits).CommitTime.Add(time.Millisecond))
+	cfg.History, err = history.Next(cfg, transaction(d.commits).CommitTime.Add(time.Millisecond), applied)
 	d.check(err)
 	d.stored, err = json.Marshal(cfg.History)
 	d.check(err)
@@ -300,7 +306,9 @@ func TestStoredHistory(t *testing.T) {
 	d.stored = []byte(`{"rules":[{"text":"event: \"order.placed\"\nversion: 1\nname: \"order.placed\"\n` +
 		`on: {\"public.orders\": [insert]}\ndata: \"after.cents\"\n","since":2,"replaced":[{"text":"event: \"order.placed\"\nversion: 1\n` +
 		`name: \"order.placed\"\non: {\"public.orders\": [insert]}\ndata: {\"a\": {\"b\": \"after.total\"}}\n","until":"2026-03-02T00:00:00Z"}]}]}`)
-	was := string(d.stored)
+	was := strings.NewReplacer(`{"rules"`, `{"format":2,"rules"`,
+		`"since"`, `"bindings":{"on":{"file":"6d06f84683629a520fbf6f4cb169d94950ef72510ead26f9544ebd8bff2b25af","names":["cents"]}},"since"`).Replace(string(d.stored))
+	d.migrateHistory()
 	if d.apply("on: {public.orders: insert}, data: after.cents"); string(d.stored) != was {
 		t.Errorf("the history has become %s", d.stored)
 	}

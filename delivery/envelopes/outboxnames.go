@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/lanternist/lanternist/delivery/columnname"
 	"github.com/lanternist/lanternist/internal/row"
 )
 
@@ -16,6 +17,14 @@ func (o *Outbox) Names(versions []*row.Schema) bool {
 
 // Column returns the name of the column for a part of an event.
 func (o *Outbox) Column(part string) string { return cmp.Or(o.Columns[part], part) }
+
+// uses returns the columns that the outbox may read.
+func (o *Outbox) uses() (uses columnname.Uses) {
+	for _, part := range OutboxColumns {
+		uses = append(uses, columnname.Use{Setting: "columns." + part, Column: o.Column(part)})
+	}
+	return uses
+}
 
 // Renamed returns the outbox with the names that its table and columns have in s. versions are all definitions of that
 // table, the oldest first. A name means the column that has it in s, or else the one that has it in another definition.
@@ -48,7 +57,7 @@ func nameIn(s *row.Schema, name string, versions []*row.Schema) string {
 		if at >= 0 {
 			column = &version.Columns[at]
 		}
-		if version == s && at >= 0 {
+		if version.ID == s.ID && at >= 0 {
 			return column.Name // later definitions do not change what a row has meant
 		}
 	}
@@ -74,10 +83,15 @@ func (t *Translator) bindOutbox(m *meaning, v tableVersions) {
 	if m.outbox = o != nil; !m.outbox {
 		return
 	}
-	if m.written, m.broken = o.Renamed(v.then, v.all).in(v.then); m.broken == nil {
+	as, swap := v.renamed(t.history.OutboxBindings[o.Table], o.uses())
+	m.volatile = as.then != v.then
+	if m.written, m.broken = o.Renamed(as.then, v.all).in(as.then); swap != nil {
+		m.broken = fmt.Errorf("the outbox %w", swap)
+		return
+	} else if m.broken == nil {
 		return
 	}
-	for _, was := range slices.Backward(t.earlierOutboxes) {
+	for _, was := range slices.Backward(t.history.Outboxes) {
 		if w, err := was.Renamed(v.then, v.all).in(v.then); err == nil && was.Names(v.all) {
 			m.written, m.broken = w, nil
 			return

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/lanternist/lanternist/delivery/columnname"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/schemas/contracts"
@@ -29,9 +30,10 @@ type Rule struct {
 	data    template
 	with    []*withRows
 
-	replaced []*Rule   // its predecessors; see History
-	former   []string  // the tables that they read
-	until    time.Time // of a predecessor: when it was replaced
+	bindings columnname.Bindings // of the columns of Table; see History
+	replaced []*Rule             // its predecessors; see History
+	former   []string            // the tables that they read
+	until    time.Time           // of a predecessor: when it was replaced
 }
 
 // Tables returns the qualified names of the tables whose rows the rule reads.
@@ -62,12 +64,14 @@ type template struct {
 
 // withRows are rows of another table that the same transaction wrote. They become a list in the data.
 type withRows struct {
-	name   string // of the list
-	line   int
-	table  string
-	on     []joined
-	data   template // over "row"; empty: the whole row
-	former []string // see Rule
+	name  string // of the list
+	line  int
+	table string
+	on    []joined
+	data  template // over "row"; empty: the whole row
+
+	bindings columnname.Bindings // see Rule
+	former   []string            // see Rule
 }
 
 // joined is a column of the other table that must have the same value as a column of the rule's.

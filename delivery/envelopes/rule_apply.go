@@ -112,6 +112,11 @@ func variablesOf(ev *event.Event) map[string]any {
 // apply makes the event of one rule. It reports false if the rule's condition does not hold.
 func (t *Translator) apply(ctx context.Context, c *compiledRule, ev *event.Event, variables map[string]any) (event.Envelope, bool, error) {
 	e := event.Envelope{Type: c.Event, Version: c.Version}
+	if c.table.then != ev.Schema { // the rule has other names for some columns
+		ev = new(*ev)
+		ev.Schema = c.table.then
+		variables = variablesOf(ev)
+	}
 	if c.when != nil {
 		if holds, err := c.when.holds(ctx, withSecrets(ev, variables)); !holds || err != nil {
 			return e, false, wrap("when", err)
@@ -236,9 +241,9 @@ func (t *Translator) appendRows(ctx context.Context, dst []byte, w *withRows, ou
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		data, err := t.rowData(w, other.schema)
+		bound, err := t.rowData(w, other.schema)
 		if err == nil {
-			dst, err = data.append(ctx, dst, map[string]any{"row": newRow(other.schema, other.row, true)}, "with."+w.name+".data")
+			dst, err = bound.data.append(ctx, dst, map[string]any{"row": newRow(bound.table.then, other.row, true)}, "with."+w.name+".data")
 		}
 		if err != nil {
 			return dst, err
@@ -256,6 +261,7 @@ func appendPart(dst, part []byte) []byte {
 // boundData is a rule's template for rows of one version of another table, or why it cannot be compiled.
 type boundData struct {
 	data   *compiledData // nil: the rule does not read this table
+	table  tableVersions // with the column names that the rule uses
 	broken error
 	stamp  stamp
 }
@@ -265,22 +271,25 @@ type withVersion struct {
 	schema *row.Schema
 }
 
-// rowData compiles the template for a row, once for each version of its table. It returns nil for a table that w does
-// not name. After a failure, or if the table has an enum, it tries again when the tables have changed.
-func (t *Translator) rowData(w *withRows, s *row.Schema) (*compiledData, error) {
+// rowData compiles the template for a row, once for each version of its table. The result has no data for a table
+// that w does not name. It compiles again in the same cases as Translator.meaning.
+func (t *Translator) rowData(w *withRows, s *row.Schema) (*boundData, error) {
 	if known, ok := t.withData.Load(withVersion{w, s}); ok {
 		bound := known.(*boundData) // nothing else is stored there
-		if bound.broken == nil && !hasEnum(s) || bound.stamp == t.stampOf(s) {
-			return bound.data, bound.broken
+		if bound.broken == nil && !hasEnum(s) && bound.table.then == s || bound.stamp == t.stampOf(s) {
+			return bound, bound.broken
 		}
 	}
 	bound := &boundData{stamp: t.stampOf(s)}
-	v := tableVersions{then: s, now: bound.stamp.now, all: t.versions(s.OID)}
+	v := t.versionsAt(s, bound.stamp)
 	named, err := t.isNamed(v, w.table, w.former)
-	if bound.broken = err; named {
-		data, mistakes := w.compile(v)
+	if bound.table = v; named {
+		bound.table, err = v.renamed(w.bindings, w.uses())
+	}
+	if bound.broken = err; named && err == nil {
+		data, mistakes := w.compile(bound.table)
 		bound.data, bound.broken = data, v.misfit(mistakes, w.fits)
 	}
 	t.withData.Store(withVersion{w, s}, bound)
-	return bound.data, bound.broken
+	return bound, bound.broken
 }

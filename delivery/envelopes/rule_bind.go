@@ -22,29 +22,40 @@ func (b *boundRule) reads(op event.Op) bool {
 	return slices.Contains(b.rule.Ops, op) || slices.ContainsFunc(b.replaced, func(c *compiledRule) bool { return slices.Contains(c.Ops, op) })
 }
 
-// bind compiles the rules of a table for one version of it.
-func (t *Translator) bind(v tableVersions) (bound []boundRule) {
+// bind compiles the rules of a table for one version of it, and adds them to m.
+func (t *Translator) bind(m *meaning, v tableVersions) {
+	renamed := func(r *Rule) (tableVersions, error) {
+		as, err := v.renamed(r.bindings, r.uses())
+		m.volatile = m.volatile || as.then != v.then
+		return as, err
+	}
 	for _, r := range t.rules {
 		b := boundRule{rule: r}
 		for _, was := range r.replaced {
-			if was.Table == v.then.QualifiedName() {
-				if compiled, mistakes := was.compile(v.exact()); len(mistakes) == 0 {
+			if was.Table != v.then.QualifiedName() {
+				continue
+			}
+			if as, swap := renamed(was); swap == nil { // its successor reads the changes after a swap
+				if compiled, mistakes := was.compile(as.exact()); len(mistakes) == 0 {
 					b.replaced = append(b.replaced, compiled)
 				}
 			}
 		}
 		named, err := t.isNamed(v, r.Table, r.former)
-		if b.broken = err; named {
-			compiled, mistakes := r.compile(v)
+		as := v
+		if named {
+			as, err = renamed(r)
+		}
+		if b.broken = err; named && err == nil {
+			compiled, mistakes := r.compile(as)
 			if b.broken = v.misfit(mistakes, r.fits); b.broken == nil {
 				b.compiled = compiled
 			}
 		}
 		if named || b.broken != nil || len(b.replaced) > 0 {
-			bound = append(bound, b)
+			m.rules = append(m.rules, b)
 		}
 	}
-	return bound
 }
 
 // isNamed reports whether a rule means a version of a table by a name. It does if the version has the name, or lies

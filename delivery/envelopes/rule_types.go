@@ -25,6 +25,7 @@ type rowTypes struct {
 type tableVersions struct {
 	then   *row.Schema   // that the rows have
 	now    *row.Schema   // the present one, which has columns that were added later; may be nil
+	latest *row.Schema   // the one that was registered last, which may be newer than now; may be nil
 	all    []*row.Schema // the oldest first; may be nil
 	absent []string      // names of missing columns that are null
 }

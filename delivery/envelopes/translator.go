@@ -31,7 +31,8 @@ type Config struct {
 	// Strict makes Keeps refuse events whose type is not declared. Default false.
 	Strict bool
 	// Tables returns the captured tables as they are now. The first definition of each counts. Rows that are older than
-	// a column get its default from there. Default none: such rows do not have the column.
+	// a column get its default from there. A swap of names is noticed as soon as the last definition of a table has it.
+	// Default none: such rows do not have the column.
 	Tables func() []*row.Schema
 	// Versions returns all definitions of a table, the oldest first. With it, outboxes follow renames of their tables
 	// and columns, and rules notice them. Default none: only names count.
@@ -43,19 +44,19 @@ type Config struct {
 
 // Translator makes envelopes of the journal's events. Its declarations never change. It is safe for concurrent use.
 type Translator struct {
-	source          event.Source
-	journal         *journal.Journal
-	outboxes        map[string]*Outbox // by table
-	earlierOutboxes []Outbox           // see History
-	rules           []*Rule
-	contracts       *contracts.Registry // nil: nothing is promised
-	strict          bool                // see Config.Strict
-	current         func() []*row.Schema
-	versions        func(oid uint32) []*row.Schema
-	see             func(event.Event) (event.Event, error) // nil: as they are
-	tables          sync.Map                               // *row.Schema → *meaning
-	withData        sync.Map                               // withVersion → *boundData
-	writes          writes
+	source    event.Source
+	journal   *journal.Journal
+	outboxes  map[string]*Outbox // by table
+	history   History            // for the earlier outboxes, and their bindings
+	rules     []*Rule
+	contracts *contracts.Registry // nil: nothing is promised
+	strict    bool                // see Config.Strict
+	current   func() []*row.Schema
+	versions  func(oid uint32) []*row.Schema
+	see       func(event.Event) (event.Event, error) // nil: as they are
+	tables    sync.Map                               // *row.Schema → *meaning
+	withData  sync.Map                               // withVersion → *boundData
+	writes    writes
 
 	// Successors share these.
 	problems *problems
@@ -66,7 +67,7 @@ type Translator struct {
 // has every mistake of the configuration.
 func New(cfg Config, source event.Source, j *journal.Journal) (*Translator, error) {
 	t := &Translator{
-		source: source, journal: j, outboxes: map[string]*Outbox{ownOutbox: {Table: ownOutbox}}, earlierOutboxes: cfg.History.Outboxes,
+		source: source, journal: j, outboxes: map[string]*Outbox{ownOutbox: {Table: ownOutbox}}, history: cfg.History,
 		current: cfg.Tables, versions: cfg.Versions, see: cfg.See, contracts: cfg.Contracts, strict: cfg.Strict,
 		writes: writes{tables: map[string]bool{}}, problems: &problems{}, latest: &atomic.Pointer[Translator]{},
 	}
@@ -110,16 +111,22 @@ func (t *Translator) Latest() *Translator { return t.latest.Load() }
 // stamp changes when something that could not be bound to a table may be bound.
 type stamp struct {
 	now    *row.Schema // the present definition of the table; nil if it is not known
+	latest *row.Schema // its last definition in Config.Tables
 	newest uint32      // the highest ID of a present definition of any table
 }
 
 func (t *Translator) stampOf(then *row.Schema) (at stamp) {
 	for _, s := range t.current() {
-		if at.newest = max(at.newest, s.ID); s.OID == then.OID && at.now == nil {
-			at.now = s
+		if at.newest = max(at.newest, s.ID); s.OID == then.OID {
+			at.now, at.latest = cmp.Or(at.now, s), s
 		}
 	}
 	return at
+}
+
+// versionsAt returns the definitions of the table of s.
+func (t *Translator) versionsAt(s *row.Schema, at stamp) tableVersions {
+	return tableVersions{then: s, now: at.now, latest: at.latest, all: t.versions(s.OID)}
 }
 
 // Append appends the envelopes of an event of the journal, in order of place. There are none for the context of a
@@ -215,34 +222,34 @@ func (t *Translator) ownEnvelope(ev *event.Event) (e event.Envelope, missed []ev
 
 // meaning is what is declared about one version of a table.
 type meaning struct {
-	written *written // nil: its rows are just rows
-	broken  error    // why its rows cannot be read as the events that they should be
-	outbox  bool
-	rules   []boundRule
-	joined  bool // the with of a rule may read its rows
-	partial bool // a rule or the outbox cannot be bound
-	hasEnum bool // the table has rules and an enum
-	stamp   stamp
+	written  *written // nil: its rows are just rows
+	broken   error    // why its rows cannot be read as the events that they should be
+	outbox   bool
+	rules    []boundRule
+	joined   bool // the with of a rule may read its rows
+	partial  bool // a rule or the outbox cannot be bound
+	volatile bool // the table has rules and an enum, or a column is read under another name
+	stamp    stamp
 }
 
 // meaning returns what is declared about a table. What could not be bound is tried again when the tables have changed.
-// So are the rules of a table with an enum, which may have a new label.
+// So are the rules of a table with an enum, which may have a new label, and columns that are read under other names.
 func (t *Translator) meaning(s *row.Schema) *meaning {
 	if known, ok := t.tables.Load(s); ok {
 		m := known.(*meaning) // nothing else is stored there
-		if !m.partial && !m.hasEnum || m.stamp == t.stampOf(s) {
+		if !m.partial && !m.volatile || m.stamp == t.stampOf(s) {
 			return m
 		}
 	}
 	m := &meaning{stamp: t.stampOf(s)}
-	v := tableVersions{then: s, now: m.stamp.now, all: t.versions(s.OID)}
+	v := t.versionsAt(s, m.stamp)
 	if t.bindOutbox(m, v); !m.outbox && s.QualifiedName() == EventStoreTable {
 		m.written, m.broken = storeIn(s)
 	}
-	m.rules = t.bind(v)
+	t.bind(m, v)
 	m.joined = t.writes.tables[s.QualifiedName()] || slices.ContainsFunc(v.all, func(s *row.Schema) bool { return t.writes.tables[s.QualifiedName()] })
 	m.partial = m.broken != nil || slices.ContainsFunc(m.rules, func(r boundRule) bool { return r.broken != nil })
-	m.hasEnum = len(m.rules) > 0 && hasEnum(s)
+	m.volatile = m.volatile || len(m.rules) > 0 && hasEnum(s)
 	t.tables.Store(s, m)
 	return m
 }

@@ -224,29 +224,29 @@ func (tx *transactionWrites) join(t *Translator, of *withRows) (map[string][]wri
 // join adds the rows to joined, if the rule names their table.
 func (written *tableWrites) join(t *Translator, of *withRows, joined map[string][]writtenRow) error {
 	var columns []*placedColumn // of the version that the row before had
-	var schema *row.Schema
+	var schema, named *row.Schema
 rows:
 	for _, w := range written.rows {
 		if w.row == nil {
 			continue
 		}
 		if w.schema != schema {
-			if data, err := t.rowData(of, w.schema); err != nil {
+			bound, err := t.rowData(of, w.schema)
+			if err != nil {
 				return err
-			} else if data == nil {
+			} else if bound.data == nil {
 				continue
 			}
-			schema, columns = w.schema, nil
-			versions := tableVersions{then: w.schema, now: t.stampOf(w.schema).now}
+			schema, named, columns = w.schema, bound.table.then, nil
 			for _, on := range of.on {
-				column := versions.column(on.theirs)
+				column := bound.table.column(on.theirs)
 				if column == nil {
 					return fmt.Errorf("%s has no column %q", of.table, on.theirs)
 				}
 				columns = append(columns, column)
 			}
 		}
-		r := &rowValue{schema: w.schema, values: w.row.Values(nil), complete: true}
+		r := &rowValue{schema: named, values: w.row.Values(nil), complete: true}
 		var key []byte
 		for i, column := range columns {
 			if err := checkStored(r, of.on[i].theirs); err != nil {

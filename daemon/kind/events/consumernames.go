@@ -24,11 +24,13 @@ import (
 const BindingRecords = "deployment/columns/"
 
 // BindColumns returns the tables with which the names in an object's file are compared. names are the columns that it
-// reads. It changes def, so that an apply replaces the object if a name means another column, and Open stores that.
+// reads. It changes def, so that an apply replaces the object if a name in its file or in an event rule means another
+// column. Open then stores the object's bindings.
 func BindColumns(ctx context.Context, h *kind.Host, t kind.Target, def *kind.Definition, names []string) (consumers.Tables, error) {
 	tables := consumers.Tables{Registry: h.Registry, Captured: func() []*row.Schema { return h.State().CapturedTables() }, Applied: t.Tables}
-	if len(names) == 0 {
-		return tables, nil
+	ofRules, err := boundColumns(ctx, h, t)
+	if def.Rules += ofRules; err != nil || len(names) == 0 {
+		return tables, err
 	}
 	key, open, present := BindingRecords+def.Name, def.Open, t.Tables
 	found, err := jsonrecord.Read(ctx, h.Control, key, jsonrecord.First, &tables.Bindings)

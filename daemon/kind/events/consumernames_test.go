@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/internal/jsonrecord"
@@ -43,7 +44,7 @@ func TestStartWithoutBindingsAfterASwap(t *testing.T) {
 	}
 	ab, ba := register("a", "b"), register("b", "a")
 	must(store.Put(ctx, kind.StreamCheckpoints+"relay.old", []byte("{}")))
-	h := &kind.Host{Stores: &stores.Stores{Control: store, Registry: registry}}
+	h := &kind.Host{Stores: &stores.Stores{Control: store, Registry: registry}, State: func() kind.State { return oneTable{table: ba} }}
 	for name, c := range map[string]struct {
 		object string
 		atStop *row.Schema
@@ -55,7 +56,7 @@ func TestStartWithoutBindingsAfterASwap(t *testing.T) {
 	} {
 		must(jsonrecord.Write(ctx, store, "ingest/shape/9", cdc.Shape{Definition: c.atStop}))
 		def := &kind.Definition{Object: plan.Object{Name: c.object}}
-		tables, err := BindColumns(ctx, h, kind.Target{Now: oneTable{table: ba}}, def, []string{"a"})
+		tables, err := BindColumns(ctx, h, kind.Target{Config: &config.Config{}, Now: oneTable{table: ba}}, def, []string{"a"})
 		must(err)
 		if got := tables.Bindings.Numbers["1/a"]; !slices.Equal(got, c.want) {
 			t.Errorf("%s: the name means the columns %v, want %v", name, got, c.want)

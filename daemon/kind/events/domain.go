@@ -19,7 +19,7 @@ import (
 // NewTranslator returns a translator of the journal's events into those that consumers see. It uses the outboxes and
 // rules of the configuration, and writes nothing. tables returns the captured tables.
 func NewTranslator(ctx context.Context, cfg *config.Config, source event.Source, s *stores.Stores, tables func() []*row.Schema) (*envelopes.Translator, error) {
-	d, _, err := readRules(ctx, cfg, s, tables)
+	d, _, err := readRules(ctx, cfg, s, tables, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -4,11 +4,12 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
-	"reflect"
 	"sync"
 	"time"
 
+	"github.com/lanternist/lanternist/cdc/ingest"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/stores"
@@ -49,7 +50,7 @@ type follower struct {
 // OpenRules puts the declarations of a start in force.
 func OpenRules(ctx context.Context, h *kind.Host) (*Rules, error) {
 	r := &Rules{host: h}
-	err := r.record(ctx, h.Config)
+	err := r.record(ctx, h.Config, nil)
 	r.inForce = r.recorded
 	return r, err
 }
@@ -62,20 +63,20 @@ func DigestRules(cfg *config.Config) string {
 }
 
 // record stores which rules a configuration replaces. A failed apply leaves a harmless entry: the next call sees its rules
-// as replaced.
-func (r *Rules) record(ctx context.Context, cfg *config.Config) error {
+// as replaced. applied is that of envelopes.History.Next.
+func (r *Rules) record(ctx context.Context, cfg *config.Config, applied []*row.Schema) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	next := declarations{digest: DigestRules(cfg)}
 	var stored envelopes.History
 	var err error
-	if next.Config, stored, err = readRules(ctx, cfg, r.host.Stores, r.host.TablesNow); err != nil {
+	if next.Config, stored, err = readRules(ctx, cfg, r.host.Stores, r.host.TablesNow, applied); err != nil {
 		return err
 	}
 	if next.digest == r.inForce.digest { // consumers and their streams then stay
 		next.Contracts = r.inForce.Contracts
 	}
-	if !reflect.DeepEqual(stored, next.History) {
+	if fmt.Sprint(stored) != fmt.Sprint(next.History) { // unlike reflect.DeepEqual, this equates empty and nil maps
 		if err := jsonrecord.Write(ctx, r.host.Control, keyRules, next.History); err != nil {
 			return fmt.Errorf("store the event rules: %w", err)
 		}
@@ -85,7 +86,7 @@ func (r *Rules) record(ctx context.Context, cfg *config.Config) error {
 }
 
 // readRules returns the declarations of a configuration with their predecessors, and the stored history.
-func readRules(ctx context.Context, cfg *config.Config, s *stores.Stores, tables func() []*row.Schema) (d envelopes.Config, stored envelopes.History, err error) {
+func readRules(ctx context.Context, cfg *config.Config, s *stores.Stores, tables func() []*row.Schema, applied []*row.Schema) (d envelopes.Config, stored envelopes.History, err error) {
 	if d, err = DeclaredRules(cfg); err == nil {
 		d.Contracts, err = LoadContracts(cfg)
 	}
@@ -95,19 +96,38 @@ func readRules(ctx context.Context, cfg *config.Config, s *stores.Stores, tables
 	if err != nil {
 		return d, stored, diag.BadInput(err)
 	}
-	if _, err := jsonrecord.Read(ctx, s.Control, keyRules, jsonrecord.First, &stored); err != nil {
+	if _, err := jsonrecord.Read(ctx, s.Control, keyRules, envelopes.HistoryFormat, &stored); err != nil {
 		return d, stored, fmt.Errorf("read the stored event rules: %w", err)
 	}
 	d.Tables, d.Versions = tables, s.Registry.Lineage
-	d.History, err = stored.Next(d, time.Now())
+	was := stored
+	if stored.Format < envelopes.HistoryFormat && len(stored.Rules)+len(stored.Outboxes) > 0 {
+		lastRead, err := ingest.LastChecked(ctx, s.Control, tables()) // the registry has the migrations since the stop
+		if err == nil {
+			was, err = stored.Migrate(d, lastRead)
+		}
+		if err != nil {
+			return d, stored, fmt.Errorf("migrate the stored event rules: %w", err)
+		}
+	}
+	d.History, err = was.Next(d, time.Now(), applied)
 	return d, stored, err
+}
+
+// boundColumns returns envelopes.History.BoundColumns for the rules and outboxes of a target.
+func boundColumns(ctx context.Context, h *kind.Host, t kind.Target) (string, error) {
+	d, _, err := readRules(ctx, t.Config, h.Stores, h.TablesNow, t.Tables)
+	if _, isInvalid := errors.AsType[*diag.InputError](err); isInvalid {
+		return "", nil // the kind of rules reports the error
+	}
+	return d.History.BoundColumns(), err
 }
 
 // adopt puts the recorded declarations in force.
 func (r *Rules) adopt(*config.Config) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.recorded.digest == r.inForce.digest {
+	if r.recorded.digest == r.inForce.digest && r.recorded.History.BoundColumns() == r.inForce.History.BoundColumns() {
 		return
 	}
 	r.inForce = r.recorded
