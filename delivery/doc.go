@@ -3,7 +3,6 @@
 //	stream     hands the journal's events to a handler, from a checkpoint
 //	envelopes  the form of events for consumers, and the rules and folds that derive events
 //	consumers  which events each consumer gets
-//	columnname which columns the names in a filter or a rule mean
 //	relay      sends them to brokers and webhooks
 //	queue      keeps them for workers
 //	audit      writes them to an index

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/lanternist/lanternist/delivery/columnname"
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
@@ -19,7 +19,7 @@ type Reading struct {
 	// Mentions reports whether a filter has the name of a table. Default: it has none.
 	Mentions func(*row.Schema) bool
 	// Columns returns the columns that are read in the changes of a type.
-	Columns func(eventType string) columnname.Uses
+	Columns func(eventType string) envelopes.ColumnUses
 }
 
 // Tables has what is known about the tables of a deployment.
@@ -28,10 +28,10 @@ type Tables struct {
 	Captured func() []*row.Schema
 	// Applied has the tables as they were when the file was applied. The registry may not know their names yet.
 	Applied  []*row.Schema
-	Bindings columnname.Bindings
+	Bindings envelopes.Bindings
 }
 
-// Bind updates the bindings for a file that is applied to some tables. See columnname.Bindings.Next.
+// Bind updates the bindings for a file that is applied to some tables. See envelopes.Bindings.Next.
 func (t *Tables) Bind(file string, names []string, tables []*row.Schema) {
 	t.Bindings = t.Bindings.Next(file, names, tables, func(oid uint32) (versions []*row.Schema) {
 		if latest, ok := t.Registry.Latest(oid); ok && !t.Registry.Ended(latest) {
@@ -145,9 +145,9 @@ func (n *Names) Synonyms(eventType string) (types []string) {
 
 var rowOps = []event.Op{event.Insert, event.Update, event.Delete, event.Truncate, event.Existing}
 
-func (n *Names) historyOf(s *row.Schema) columnname.History {
+func (n *Names) historyOf(s *row.Schema) envelopes.TableHistory {
 	all, latest := n.tables.Registry.Era(s)
-	h := columnname.HistoryOf(s, all, latest)
+	h := envelopes.TableHistoryOf(s, all, latest)
 	for _, applied := range n.tables.Applied {
 		if applied.OID == s.OID && !slices.ContainsFunc(all, func(v *row.Schema) bool { return sameName(v, applied) }) {
 			h.Later = slices.Insert(h.Later, 0, applied)
@@ -177,7 +177,7 @@ func (n *Names) interestIn(op event.Op, s *row.Schema) interest {
 
 // nameTable returns s with the name of its table that the file has. It fails if that is an earlier one. A name that
 // passes from one table to another does not count, because the file means the table that has it at the time.
-func (n *Names) nameTable(op event.Op, s *row.Schema, h columnname.History) (*row.Schema, error) {
+func (n *Names) nameTable(op event.Op, s *row.Schema, h envelopes.TableHistory) (*row.Schema, error) {
 	own := n.interestIn(op, s)
 	for _, later := range h.Later {
 		if n.interestIn(op, later) > own && !n.wasNameOfAnother(later) {

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 
-	"github.com/lanternist/lanternist/delivery/columnname"
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
 )
@@ -27,7 +27,7 @@ func (n *Names) RenameStored(eventType string, data json.RawMessage) (string, js
 }
 
 // renameColumns gives the rows in the data of a change the new names of a rename, unless the old ones are still used.
-func renameColumns(data json.RawMessage, r row.Rename, uses columnname.Uses) json.RawMessage {
+func renameColumns(data json.RawMessage, r row.Rename, uses envelopes.ColumnUses) json.RawMessage {
 	var change map[string]json.RawMessage
 	if json.Unmarshal(data, &change) != nil {
 		return data // it is no change
@@ -38,7 +38,7 @@ func renameColumns(data json.RawMessage, r row.Rename, uses columnname.Uses) jso
 			continue
 		}
 		for old, now := range r.Columns {
-			if values[old] != nil && values[now] == nil && !slices.ContainsFunc(uses, func(u columnname.Use) bool { return u.Column == old }) {
+			if values[old] != nil && values[now] == nil && !slices.ContainsFunc(uses, func(u envelopes.ColumnUse) bool { return u.Column == old }) {
 				values[now] = values[old]
 				delete(values, old)
 			}

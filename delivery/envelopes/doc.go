@@ -4,7 +4,7 @@
 // envelope of its own, such as orders.updated. Rows of an outbox and messages are events that the application wrote.
 // Rules make further events of changes, if necessary with other rows of the same transaction. Envelopes are not stored,
 // so a declaration of today applies to the past, too. Only a rule that a migration has replaced keeps its changes: see
-// History.
+// History. Bindings maps the column names in a rule or a filter to the columns of each definition of a table.
 //
 // Invariants:
 //   - The envelopes of an event follow from the event, its transaction and the declarations, and from nothing else. The

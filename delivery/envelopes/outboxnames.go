@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/lanternist/lanternist/delivery/columnname"
 	"github.com/lanternist/lanternist/internal/row"
 )
 
@@ -19,9 +18,9 @@ func (o *Outbox) Names(versions []*row.Schema) bool {
 func (o *Outbox) Column(part string) string { return cmp.Or(o.Columns[part], part) }
 
 // uses returns the columns that the outbox may read.
-func (o *Outbox) uses() (uses columnname.Uses) {
+func (o *Outbox) uses() (uses ColumnUses) {
 	for _, part := range OutboxColumns {
-		uses = append(uses, columnname.Use{Setting: "columns." + part, Column: o.Column(part)})
+		uses = append(uses, ColumnUse{Setting: "columns." + part, Column: o.Column(part)})
 	}
 	return uses
 }

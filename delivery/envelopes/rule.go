@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/lanternist/lanternist/delivery/columnname"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/diag"
 	"github.com/lanternist/lanternist/schemas/contracts"
@@ -30,10 +29,10 @@ type Rule struct {
 	data    template
 	with    []*withRows
 
-	bindings columnname.Bindings // of the columns of Table; see History
-	replaced []*Rule             // its predecessors; see History
-	former   []string            // the tables that they read
-	until    time.Time           // of a predecessor: when it was replaced
+	bindings Bindings  // of the columns of Table; see History
+	replaced []*Rule   // its predecessors; see History
+	former   []string  // the tables that they read
+	until    time.Time // of a predecessor: when it was replaced
 }
 
 // Tables returns the qualified names of the tables whose rows the rule reads.
@@ -70,8 +69,8 @@ type withRows struct {
 	on    []joined
 	data  template // over "row"; empty: the whole row
 
-	bindings columnname.Bindings // see Rule
-	former   []string            // see Rule
+	bindings Bindings // see Rule
+	former   []string // see Rule
 }
 
 // joined is a column of the other table that must have the same value as a column of the rule's.

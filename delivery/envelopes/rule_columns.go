@@ -9,32 +9,31 @@ import (
 	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/types"
 
-	"github.com/lanternist/lanternist/delivery/columnname"
 	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/row"
 )
 
 // uses returns the columns that the rule reads in its own table.
-func (r *Rule) uses() columnname.Uses {
+func (r *Rule) uses() ColumnUses {
 	uses := slices.Concat(r.when.uses("when"), r.subject.uses("subject"), r.data.uses("data"))
 	for _, w := range r.with {
 		for _, on := range w.on {
-			uses = append(uses, columnname.Use{Setting: "with." + w.name + ".on", Column: on.ours})
+			uses = append(uses, ColumnUse{Setting: "with." + w.name + ".on", Column: on.ours})
 		}
 	}
 	return uses
 }
 
 // uses returns the columns that w reads in the other table.
-func (w *withRows) uses() columnname.Uses {
+func (w *withRows) uses() ColumnUses {
 	uses := w.data.uses("with." + w.name + ".data")
 	for _, on := range w.on {
-		uses = append(uses, columnname.Use{Setting: "with." + w.name + ".on", Column: on.theirs})
+		uses = append(uses, ColumnUse{Setting: "with." + w.name + ".on", Column: on.theirs})
 	}
 	return uses
 }
 
-func (t *template) uses(setting string) columnname.Uses {
+func (t *template) uses(setting string) ColumnUses {
 	uses := t.expression.uses(setting)
 	for _, member := range t.members {
 		uses = append(uses, member.uses(setting+"."+member.name)...)
@@ -43,14 +42,14 @@ func (t *template) uses(setting string) columnname.Uses {
 }
 
 // uses returns the names that an expression selects or tests for. It omits the members of a column, as in after.a.b.
-func (e expression) uses(setting string) (uses columnname.Uses) {
+func (e expression) uses(setting string) (uses ColumnUses) {
 	root := expr.Parse(e.text)
 	if root == nil {
 		return nil
 	}
 	add := func(name string, of ast.Expr) {
 		if name != "" && of.Kind() != ast.SelectKind {
-			uses = append(uses, columnname.Use{Setting: setting, Column: name})
+			uses = append(uses, ColumnUse{Setting: setting, Column: name})
 		}
 	}
 	ast.PreOrderVisit(root, ast.NewExprVisitor(func(x ast.Expr) {
@@ -70,7 +69,7 @@ func (e expression) uses(setting string) (uses columnname.Uses) {
 
 // bindColumns returns the bindings that follow was, for a declaration with some text that reads a table. applied is that
 // of History.Next.
-func (cfg *Config) bindColumns(was columnname.Bindings, text, table string, uses columnname.Uses, applied []*row.Schema) columnname.Bindings {
+func (cfg *Config) bindColumns(was Bindings, text, table string, uses ColumnUses, applied []*row.Schema) Bindings {
 	digest := fmt.Sprintf("%x", sha256.Sum256([]byte(text)))
 	if applied == nil && digest == was.File || cfg.Tables == nil || cfg.Versions == nil {
 		return was
@@ -102,11 +101,11 @@ func eraOf(s *row.Schema, all []*row.Schema) []*row.Schema {
 
 // renamed returns v with the column names that a declaration uses. Without bindings, it returns v as it is. The error
 // wraps ErrUnfit.
-func (v tableVersions) renamed(b columnname.Bindings, uses columnname.Uses) (_ tableVersions, err error) {
+func (v tableVersions) renamed(b Bindings, uses ColumnUses) (_ tableVersions, err error) {
 	if b.File == "" {
 		return v, nil
 	}
-	h := columnname.HistoryOf(v.then, eraOf(v.then, v.all), v.now)
+	h := TableHistoryOf(v.then, eraOf(v.then, v.all), v.now)
 	if h.Latest = v.latest; v.latest == nil || v.latest.Era != v.then.Era {
 		h.Latest = &row.Schema{} // no apply can end a wait, so a swap is followed
 	}

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/delivery/columnname"
 	"github.com/lanternist/lanternist/internal/row"
 )
 
@@ -17,10 +16,10 @@ const HistoryFormat = 2
 // History has the rules and outboxes in force, and the replaced ones that earlier changes still need. It is stored as
 // JSON. The zero value has none.
 type History struct {
-	Format         int                            `json:"format"`
-	Rules          []ruleHistory                  `json:"rules,omitempty"`
-	Outboxes       []Outbox                       `json:"outboxes,omitempty"`        // the oldest first
-	OutboxBindings map[string]columnname.Bindings `json:"outbox_bindings,omitempty"` // of those in force, by table
+	Format         int                 `json:"format"`
+	Rules          []ruleHistory       `json:"rules,omitempty"`
+	Outboxes       []Outbox            `json:"outboxes,omitempty"`        // the oldest first
+	OutboxBindings map[string]Bindings `json:"outbox_bindings,omitempty"` // of those in force, by table
 }
 
 // ruleHistory is a rule in force, and its predecessors.
@@ -39,8 +38,8 @@ type replacedRule struct {
 
 // storedRule is a rule, and the columns that its names are bound to.
 type storedRule struct {
-	Text     string                         `json:"text"`
-	Bindings map[string]columnname.Bindings `json:"bindings,omitempty"` // by "on" or "with.<name>"
+	Text     string              `json:"text"`
+	Bindings map[string]Bindings `json:"bindings,omitempty"` // by "on" or "with.<name>"
 }
 
 // Migrate adds bindings to a history of format 1, so that the events of earlier changes stay the same. It binds each name
@@ -110,7 +109,7 @@ func (h History) Next(cfg Config, at time.Time, applied []*row.Schema) (next His
 
 // bindRule returns r with the bindings that follow those of its predecessor.
 func (cfg *Config) bindRule(r *Rule, was storedRule, applied []*row.Schema) storedRule {
-	now := storedRule{r.text(), map[string]columnname.Bindings{}}
+	now := storedRule{r.text(), map[string]Bindings{}}
 	now.Bindings["on"] = cfg.bindColumns(was.Bindings["on"], now.Text, r.Table, r.uses(), applied)
 	for _, w := range r.with {
 		now.Bindings["with."+w.name] = cfg.bindColumns(was.Bindings["with."+w.name], now.Text, w.table, w.uses(), applied)
@@ -119,8 +118,8 @@ func (cfg *Config) bindRule(r *Rule, was storedRule, applied []*row.Schema) stor
 }
 
 // bindOutboxes returns the bindings of outboxes that follow was, by table.
-func (cfg *Config) bindOutboxes(all []Outbox, was map[string]columnname.Bindings, applied []*row.Schema) map[string]columnname.Bindings {
-	now := map[string]columnname.Bindings{}
+func (cfg *Config) bindOutboxes(all []Outbox, was map[string]Bindings, applied []*row.Schema) map[string]Bindings {
+	now := map[string]Bindings{}
 	for _, o := range all {
 		now[o.Table] = cfg.bindColumns(was[o.Table], fmt.Sprint(o.Columns), o.Table, o.uses(), applied)
 	}

@@ -8,7 +8,7 @@ import (
 	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/operators"
 
-	"github.com/lanternist/lanternist/delivery/columnname"
+	"github.com/lanternist/lanternist/delivery/envelopes"
 )
 
 // The members of a change that have the names of columns.
@@ -21,15 +21,15 @@ const (
 
 // columnUse is a column that a setting reads in one member of a change.
 type columnUse struct {
-	columnname.Use
+	envelopes.ColumnUse
 	member string
 }
 
 // Columns returns the columns that the rules read in the changes of tables.
-func (r Rules) Columns() (all columnname.Uses) {
+func (r Rules) Columns() (all envelopes.ColumnUses) {
 	for _, use := range r.columnUses() {
-		if !slices.Contains(all, use.Use) {
-			all = append(all, use.Use)
+		if !slices.Contains(all, use.ColumnUse) {
+			all = append(all, use.ColumnUse)
 		}
 	}
 	return all
@@ -39,7 +39,7 @@ func (r Rules) columnUses() (uses []columnUse) {
 	tested := map[[2]string]bool{} // by setting and column
 	add := func(setting string, path []string, isTest bool) {
 		if member, column := columnAt(path); column != "" {
-			uses = append(uses, columnUse{columnname.Use{Setting: setting, Column: column}, member})
+			uses = append(uses, columnUse{envelopes.ColumnUse{Setting: setting, Column: column}, member})
 			tested[[2]string{setting, column}] = tested[[2]string{setting, column}] || isTest
 		}
 	}

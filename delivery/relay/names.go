@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"regexp"
 
-	"github.com/lanternist/lanternist/delivery/columnname"
 	"github.com/lanternist/lanternist/delivery/consumers"
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
 )
@@ -17,7 +17,7 @@ func (r *Route) Follow(c *consumers.Consumer, tables consumers.Tables) *consumer
 	r.consumer, r.names = c, consumers.NewNames(consumers.Reading{
 		Reads:    func(eventType string) bool { return c.Wants(eventType) && !r.excludes(eventType) },
 		Mentions: r.mentions,
-		Columns: func(eventType string) columnname.Uses {
+		Columns: func(eventType string) envelopes.ColumnUses {
 			if c.Version(eventType) != 0 { // a cast may provide them
 				return nil
 			}

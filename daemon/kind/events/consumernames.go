@@ -20,7 +20,7 @@ import (
 	"github.com/lanternist/lanternist/store/control"
 )
 
-// BindingRecords begins the keys of columnname.Bindings in the control store. The name of the object follows.
+// BindingRecords begins the keys of envelopes.Bindings in the control store. The name of the object follows.
 const BindingRecords = "deployment/columns/"
 
 // BindColumns returns the tables with which the names in an object's file are compared. names are the columns that it

@@ -3,8 +3,8 @@ package processes
 import (
 	"slices"
 
-	"github.com/lanternist/lanternist/delivery/columnname"
 	"github.com/lanternist/lanternist/delivery/consumers"
+	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/eventstore/process"
 )
 
@@ -13,9 +13,9 @@ func namesOf(p *process.Process, tables consumers.Tables) *consumers.Names {
 	types := p.Types()
 	return consumers.NewNames(consumers.Reading{
 		Reads: func(eventType string) bool { return slices.Contains(types, eventType) },
-		Columns: func(eventType string) (uses columnname.Uses) {
+		Columns: func(eventType string) (uses envelopes.ColumnUses) {
 			for _, use := range p.ColumnUses(eventType) {
-				uses = append(uses, columnname.Use(use))
+				uses = append(uses, envelopes.ColumnUse(use))
 			}
 			return uses
 		},

@@ -1,4 +1,4 @@
-package columnname
+package envelopes
 
 import (
 	"fmt"
@@ -8,26 +8,26 @@ import (
 	"github.com/lanternist/lanternist/internal/row"
 )
 
-// Use is a column that a setting reads in the changes of tables.
-type Use struct {
+// ColumnUse is a column that a setting reads in the changes of tables.
+type ColumnUse struct {
 	Setting, Column string
 	// Optional reports that the setting expects changes without the column, as a test with has does.
 	Optional bool
 }
 
-// Uses has the columns that one file reads.
-type Uses []Use
+// ColumnUses has the columns that one file reads.
+type ColumnUses []ColumnUse
 
 // has reports whether a setting names a column. One that has both names of a renamed column reads all its changes.
-func (uses Uses) has(setting, column string) bool {
-	return slices.ContainsFunc(uses, func(u Use) bool { return u.Setting == setting && u.Column == column })
+func (uses ColumnUses) has(setting, column string) bool {
+	return slices.ContainsFunc(uses, func(u ColumnUse) bool { return u.Setting == setting && u.Column == column })
 }
 
 // number returns a copy of s with likely column numbers, if s lacks a used name and has a column without any number.
 // Older releases stored no number for a name that existed only between two migrations.
-func (uses Uses) number(s *row.Schema, h History) *row.Schema {
+func (uses ColumnUses) number(s *row.Schema, h TableHistory) *row.Schema {
 	if s.Width != 0 || !slices.ContainsFunc(s.Columns, func(c row.Column) bool { return c.Likely == 0 }) ||
-		!slices.ContainsFunc(uses, func(u Use) bool { return s.Column(u.Column) < 0 }) {
+		!slices.ContainsFunc(uses, func(u ColumnUse) bool { return s.Column(u.Column) < 0 }) {
 		return s
 	}
 	known := slices.DeleteFunc(slices.Clone(h.All), func(v *row.Schema) bool { return v.ID >= s.ID })
@@ -39,7 +39,7 @@ func (uses Uses) number(s *row.Schema, h History) *row.Schema {
 }
 
 // rename returns s with the used names that its columns have in later definitions, or s itself if there are none.
-func (uses Uses) rename(s *row.Schema, later []*row.Schema) *row.Schema {
+func (uses ColumnUses) rename(s *row.Schema, later []*row.Schema) *row.Schema {
 	for _, use := range uses {
 		for _, v := range later {
 			there := v.Column(use.Column)
@@ -58,7 +58,7 @@ func (uses Uses) rename(s *row.Schema, later []*row.Schema) *row.Schema {
 
 // Check returns an error for the first used column that s lacks. A column that the table never had is no error if it
 // is meant for another table.
-func (uses Uses) Check(s *row.Schema, h History, isInAnyTable func(column string) bool) error {
+func (uses ColumnUses) Check(s *row.Schema, h TableHistory, isInAnyTable func(column string) bool) error {
 	for _, use := range uses {
 		if s.Column(use.Column) >= 0 {
 			continue

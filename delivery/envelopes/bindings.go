@@ -1,6 +1,7 @@
-package columnname
+package envelopes
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -75,7 +76,7 @@ func (b Bindings) Next(file string, names []string, tables []*row.Schema, era fu
 
 // Rename returns a copy of s in which the used columns have the names that the file uses. It returns s itself if no
 // name differs. It returns an error if a used column has swapped names with another since the file was applied.
-func (b Bindings) Rename(s *row.Schema, uses Uses, h History) (_ *row.Schema, err error) {
+func (b Bindings) Rename(s *row.Schema, uses ColumnUses, h TableHistory) (_ *row.Schema, err error) {
 	s = uses.number(s, h)
 	for _, use := range uses {
 		if s, err = b.rename(s, use, h); err != nil {
@@ -87,7 +88,7 @@ func (b Bindings) Rename(s *row.Schema, uses Uses, h History) (_ *row.Schema, er
 
 // rename handles a definition in which a used name belongs to a column that it is not bound to. If s precedes the apply,
 // rename returns a copy in which the bound column has the name. Otherwise it returns s, with the result of checkSwap.
-func (b Bindings) rename(s *row.Schema, use Use, h History) (*row.Schema, error) {
+func (b Bindings) rename(s *row.Schema, use ColumnUse, h TableHistory) (*row.Schema, error) {
 	here, numbers := s.Column(use.Column), b.numbers(h.All, use.Column)
 	if here < 0 || numbers == nil {
 		return s, nil
@@ -120,7 +121,7 @@ func (b Bindings) rename(s *row.Schema, use Use, h History) (*row.Schema, error)
 
 // checkSwap returns an error if the column that had the used name in an earlier definition has, in s, the name that
 // another column had then.
-func checkSwap(s *row.Schema, use Use, earlier []*row.Schema) error {
+func checkSwap(s *row.Schema, use ColumnUse, earlier []*row.Schema) error {
 	for _, v := range earlier {
 		at, _ := s.Locate(&row.Column{Name: use.Column, Number: numberOf(v, use.Column)})
 		if at >= 0 && s.Columns[at].Name != use.Column && v.Column(s.Columns[at].Name) >= 0 {
@@ -129,4 +130,25 @@ func checkSwap(s *row.Schema, use Use, earlier []*row.Schema) error {
 		}
 	}
 	return nil
+}
+
+// TableHistory has the definitions of one table, in relation to the definition of a change.
+type TableHistory struct {
+	All    []*row.Schema // the oldest first
+	Later  []*row.Schema // those that may follow the change, the newest first
+	Latest *row.Schema
+}
+
+// TableHistoryOf returns the history for changes with the definition s. latest may be nil.
+func TableHistoryOf(s *row.Schema, all []*row.Schema, latest *row.Schema) TableHistory {
+	h := TableHistory{All: all, Latest: cmp.Or(latest, s)}
+	if latest != nil { // after a migration was reverted, it has a low ID
+		h.Later = append(h.Later, latest)
+	}
+	for _, v := range slices.Backward(all) {
+		if v.ID > s.ID {
+			h.Later = append(h.Later, v)
+		}
+	}
+	return h
 }

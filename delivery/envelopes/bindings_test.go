@@ -1,4 +1,4 @@
-package columnname
+package envelopes
 
 import (
 	"slices"
