@@ -29,6 +29,7 @@ type Rule struct {
 	data    template
 	with    []*withRows
 
+	bindings Bindings  // of the columns of Table; see History
 	replaced []*Rule   // its predecessors; see History
 	former   []string  // the tables that they read
 	until    time.Time // of a predecessor: when it was replaced
@@ -62,12 +63,14 @@ type template struct {
 
 // withRows are rows of another table that the same transaction wrote. They become a list in the data.
 type withRows struct {
-	name   string // of the list
-	line   int
-	table  string
-	on     []joined
-	data   template // over "row"; empty: the whole row
-	former []string // see Rule
+	name  string // of the list
+	line  int
+	table string
+	on    []joined
+	data  template // over "row"; empty: the whole row
+
+	bindings Bindings // see Rule
+	former   []string // see Rule
 }
 
 // joined is a column of the other table that must have the same value as a column of the rule's.
