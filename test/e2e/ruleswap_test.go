@@ -7,7 +7,7 @@ import (
 )
 
 func TestRuleAtASwapOfNames(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "migrations/tables")
 	t.Parallel()
 	const swap = "ALTER TABLE orders RENAME total TO x; ALTER TABLE orders RENAME tax TO total; ALTER TABLE orders RENAME x TO tax;"
 	r := startRuleRelease(t, true)
