@@ -14,6 +14,7 @@ linters:
     - govet
     - ineffassign
     - misspell
+    - modernize      # the analyzers of go fix, without loading all packages again
     - nilerr         # returning nil after an error loses it
     - noctx
     - nolintlint
@@ -65,6 +66,10 @@ linters:
           msg: connect with package outgoing
     govet:
       enable: [nilness, sortslice, unusedwrite]
+    modernize:
+      disable:
+        - omitzero        # a tag also decides what the OpenAPI document requires
+        - stringsbuilder  # longer, and no faster for a few short texts
     nolintlint:
       require-explanation: true
       require-specific: true
