@@ -42,8 +42,8 @@ type storedRule struct {
 	Bindings map[string]Bindings `json:"bindings,omitempty"` // by "on" or "with.<name>"
 }
 
-// Migrate adds bindings to a history of format 1, so that the events of earlier changes stay the same. It binds each name
-// to the first column that had it, and to the one that has it in tables. Replaced rules still find columns by name.
+// Migrate adds bindings to a history of format 1, so that the events of earlier changes stay the same. It binds each
+// name to the first column that had it, and to the one that has it in tables. Replaced rules find columns by name.
 func (h History) Migrate(cfg Config, tables []*row.Schema) (History, error) {
 	h.Rules = slices.Clone(h.Rules)
 	cfg.Tables = func() []*row.Schema { return nil } // the inner calls bind to the first columns
