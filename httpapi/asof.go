@@ -30,22 +30,6 @@ type asofInput struct {
 	Into string `query:"into" format:"name" required:"true" maxLength:"63" doc:"Name of the new view." example:"orders_last_tuesday"`
 }
 
-// asofBody is the progress of making a view as of a moment.
-type asofBody struct {
-	View       string             `json:"view" doc:"The view that the new one is made from."`
-	Name       string             `json:"name" doc:"Name of the new view."`
-	At         string             `json:"at"`
-	Checkpoint string             `json:"checkpoint" doc:"The copy of the mirror from which the view is made."`
-	State      wire.JobState      `json:"state" enum:"running,done,failed"`
-	Started    time.Time          `json:"started"`
-	Finished   time.Time          `json:"finished,omitzero"`
-	Unit       string             `json:"unit" doc:"The unit of done and total: bytes of the checkpoint, batches of the journal, or documents."`
-	Done       int64              `json:"done"`
-	Total      int64              `json:"total"`
-	Result     *wire.FrozenStatus `json:"result,omitempty" doc:"The new view, when it is complete."`
-	Error      string             `json:"error,omitempty"`
-}
-
 type dropOutput struct {
 	Body struct {
 		Dropped string `json:"dropped"`
@@ -70,7 +54,7 @@ type asofDetail struct {
 	result               *wire.FrozenStatus
 }
 
-func (s *asofRoutes) startAsOf(ctx context.Context, in *asofInput) (*jobResponse[asofBody], error) {
+func (s *asofRoutes) startAsOf(ctx context.Context, in *asofInput) (*jobResponse[wire.AsofBody], error) {
 	v, err := s.views.Following(in.View, "read as of another moment")
 	if err != nil {
 		return nil, err
@@ -93,7 +77,7 @@ func (s *asofRoutes) startAsOf(ctx context.Context, in *asofInput) (*jobResponse
 	if !started {
 		return nil, route.NewProblem(route.CodeJobRunning, "another view as of a moment is being made of view %s; see /v1/views/%s/asof", v.Name(), v.Name())
 	}
-	return &jobResponse[asofBody]{Location: "/v1/views/" + v.Name() + "/asof", Body: asofState(j)}, nil
+	return &jobResponse[wire.AsofBody]{Location: "/v1/views/" + v.Name() + "/asof", Body: asofState(j)}, nil
 }
 
 // asofPlan returns the job that makes a view and serves it when it is complete.
@@ -123,16 +107,16 @@ func (s *asofRoutes) asofPlan(plan *asof.Plan) jobPlan {
 	}
 }
 
-func asofState(j *job) asofBody {
+func asofState(j *job) wire.AsofBody {
 	status, detail := j.snapshot()
 	d := detail.(asofDetail)
-	return asofBody{
+	return wire.AsofBody{
 		View: status.Subject, Name: d.name, At: d.at, Checkpoint: d.checkpoint, State: status.State, Started: status.Started,
 		Finished: status.Finished, Unit: status.Unit, Done: status.Done, Total: status.Total, Result: d.result, Error: status.Error,
 	}
 }
 
-func (s *asofRoutes) getAsOf(_ context.Context, in *route.ViewInput) (*jobResponse[asofBody], error) {
+func (s *asofRoutes) getAsOf(_ context.Context, in *route.ViewInput) (*jobResponse[wire.AsofBody], error) {
 	v, err := s.views.Find(in.View)
 	if err != nil {
 		return nil, err
@@ -141,7 +125,7 @@ func (s *asofRoutes) getAsOf(_ context.Context, in *route.ViewInput) (*jobRespon
 	if j == nil {
 		return nil, route.NewProblem(route.CodeJobNotFound, "no view as of a moment was made of view %s since the daemon was started", v.Name())
 	}
-	return &jobResponse[asofBody]{Body: asofState(j)}, nil
+	return &jobResponse[wire.AsofBody]{Body: asofState(j)}, nil
 }
 
 func (s *asofRoutes) dropAsOf(ctx context.Context, in *route.ViewInput) (*dropOutput, error) {

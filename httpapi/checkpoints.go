@@ -10,16 +10,6 @@ import (
 	"github.com/lanternist/lanternist/httpapi/wire"
 )
 
-type checkpointsBody struct {
-	Checkpoints []wire.CheckpointStatus `json:"checkpoints" doc:"Ordered by offset."`
-	Damaged     []string                `json:"damaged,omitempty" doc:"The errors of copies that cannot be read."`
-}
-
-type checkpointBody struct {
-	wire.Job
-	Result *wire.CheckpointStatus `json:"result,omitempty" doc:"The copy, when it is complete."`
-}
-
 const (
 	kindCheckpoint = "checkpoint"
 	mirrorSubject  = "mirror"
@@ -31,26 +21,26 @@ func (s *Server) registerCheckpoints(api huma.API) {
 	start := route.Start("make-checkpoint", path, "operation", "Make a copy of the mirror now, and store it", 409, 501)
 	huma.Register(api, start, s.makeCheckpoint)
 	huma.Register(api, route.Get("get-checkpoint", path+"/making", "operation", "Read the progress of the latest copy of the mirror", 404),
-		func(context.Context, *struct{}) (*response[checkpointBody], error) {
+		func(context.Context, *struct{}) (*response[wire.CheckpointBody], error) {
 			j := s.jobs.get(kindCheckpoint, mirrorSubject)
 			if j == nil {
 				return nil, route.NewProblem(route.CodeJobNotFound, "no checkpoint was requested since the daemon was started")
 			}
-			return &response[checkpointBody]{Body: checkpointState(j)}, nil
+			return &response[wire.CheckpointBody]{Body: checkpointState(j)}, nil
 		})
 }
 
-func checkpointState(j *job) checkpointBody {
+func checkpointState(j *job) wire.CheckpointBody {
 	status, detail := j.snapshot()
 	result, _ := detail.(*wire.CheckpointStatus)
-	return checkpointBody{Job: status, Result: result}
+	return wire.CheckpointBody{Job: status, Result: result}
 }
 
 func noArchive() *route.Problem {
 	return route.NewProblem(route.CodeNotConfigured, "no archive is configured, so mirror checkpoints cannot be stored; add: archive: {url: file://data/archive}")
 }
 
-func (s *Server) listCheckpoints(ctx context.Context, _ *struct{}) (*response[checkpointsBody], error) {
+func (s *Server) listCheckpoints(ctx context.Context, _ *struct{}) (*response[wire.CheckpointsBody], error) {
 	if s.parts.Checkpoints == nil {
 		return nil, noArchive()
 	}
@@ -61,7 +51,7 @@ func (s *Server) listCheckpoints(ctx context.Context, _ *struct{}) (*response[ch
 		s.log.Warn("mirror checkpoints not listed", "error", err)
 		return nil, route.NewProblem(route.CodeUnavailable, "the archive cannot be read now; see the log").RetryAfter(time.Second)
 	}
-	out := &response[checkpointsBody]{Body: checkpointsBody{Checkpoints: []wire.CheckpointStatus{}}}
+	out := &response[wire.CheckpointsBody]{Body: wire.CheckpointsBody{Checkpoints: []wire.CheckpointStatus{}}}
 	for _, m := range list.Manifests {
 		out.Body.Checkpoints = append(out.Body.Checkpoints, wire.CheckpointStatusOf(m))
 	}
@@ -71,7 +61,7 @@ func (s *Server) listCheckpoints(ctx context.Context, _ *struct{}) (*response[ch
 	return out, nil
 }
 
-func (s *Server) makeCheckpoint(context.Context, *struct{}) (*response[checkpointBody], error) {
+func (s *Server) makeCheckpoint(context.Context, *struct{}) (*response[wire.CheckpointBody], error) {
 	if s.parts.Checkpoints == nil {
 		return nil, noArchive()
 	}
@@ -88,7 +78,7 @@ func (s *Server) makeCheckpoint(context.Context, *struct{}) (*response[checkpoin
 	if !started {
 		return nil, route.NewProblem(route.CodeJobRunning, "a checkpoint is being made; see /v1/mirror/checkpoints/making")
 	}
-	return &response[checkpointBody]{Body: checkpointState(j)}, nil
+	return &response[wire.CheckpointBody]{Body: checkpointState(j)}, nil
 }
 
 // checkpoints returns what is known about the copies, or nil if no archive is configured.

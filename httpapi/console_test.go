@@ -98,8 +98,8 @@ func TestLetterGroups(t *testing.T) {
 		t.Fatalf("groups %+v", groups)
 	}
 	largest := "/v1/deadletters?group=" + groups[0].Group
-	first := into[lettersBody](t, w.get(largest+"&limit=2").want(t, 200))
-	second := into[lettersBody](t, w.get(largest+"&limit=2&cursor="+first.Cursor).want(t, 200))
+	first := into[wire.LettersBody](t, w.get(largest+"&limit=2").want(t, 200))
+	second := into[wire.LettersBody](t, w.get(largest+"&limit=2&cursor="+first.Cursor).want(t, 200))
 	if len(first.Letters) != 2 || len(second.Letters) != 1 || second.Cursor != "" {
 		t.Errorf("pages %+v and %+v", first, second)
 	}

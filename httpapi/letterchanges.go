@@ -11,7 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/httpapi/route"
-	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/httpapi/wire"
 )
 
 type changesInput struct {
@@ -20,23 +20,11 @@ type changesInput struct {
 	LetterFilter
 }
 
-type changesBody struct {
-	Changes []letterChange `json:"changes" doc:"In the order in which they happened."`
-	Next    string         `json:"next" doc:"The value of after= for the next request."`
-	Missed  bool           `json:"missed" doc:"Earlier changes are missing, because there were too many, or because the daemon was restarted. List the dead letters to see which exist now."`
-}
-
-type letterChange struct {
-	Kind   deadletter.ChangeKind `json:"kind" enum:"parked,resolved,discarded"`
-	Time   time.Time             `json:"time"`
-	Letter letter                `json:"letter" doc:"The dead letter after the change, or before it was removed, without its payload."`
-}
-
 func (s *letterRoutes) registerLetterChanges(api huma.API) {
 	huma.Register(api, route.Get("watch-deadletters", "/v1/deadletters/changes", "dead letters", "Follow the changes of dead letters"), s.letterChanges)
 }
 
-func (s *letterRoutes) letterChanges(ctx context.Context, in *changesInput) (*response[changesBody], error) {
+func (s *letterRoutes) letterChanges(ctx context.Context, in *changesInput) (*response[wire.ChangesBody], error) {
 	wait, err := s.cfg.ReadWait(cmp.Or(in.Wait, noWait))
 	if err != nil {
 		return nil, err
@@ -49,7 +37,7 @@ func (s *letterRoutes) letterChanges(ctx context.Context, in *changesInput) (*re
 		return nil, err
 	}
 	f := in.filter()
-	out := &response[changesBody]{Body: changesBody{Changes: []letterChange{}, Missed: in.After != "" && !known}}
+	out := &response[wire.ChangesBody]{Body: wire.ChangesBody{Changes: []wire.LetterChange{}, Missed: in.After != "" && !known}}
 	timeout := time.NewTimer(wait)
 	defer timeout.Stop()
 	for {
@@ -57,7 +45,7 @@ func (s *letterRoutes) letterChanges(ctx context.Context, in *changesInput) (*re
 		out.Body.Missed = out.Body.Missed || missed
 		for i := range some {
 			if f.Matches(&some[i].Letter) {
-				out.Body.Changes = append(out.Body.Changes, letterChange{some[i].Kind, some[i].Time, letterOf(some[i].Letter, false)})
+				out.Body.Changes = append(out.Body.Changes, wire.LetterChange{Kind: some[i].Kind, Time: some[i].Time, Letter: wire.LetterOf(some[i].Letter, false)})
 			}
 		}
 		after = last

@@ -8,7 +8,6 @@ import (
 	"math"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -31,34 +30,13 @@ type promoteInput struct {
 	AllowMissing bool `query:"allow_missing" doc:"Promote the generation even if it lacks documents of the live one because these are dead letters."`
 }
 
-// rebuildBody is the progress of a rebuild, rollback or retirement.
-type rebuildBody struct {
-	View     string                 `json:"view"`
-	State    wire.JobState          `json:"state" enum:"running,done,failed"`
-	Started  time.Time              `json:"started"`
-	Finished time.Time              `json:"finished,omitzero"`
-	Sinks    map[string]sinkRebuild `json:"sinks"`
-}
-
-type sinkRebuild struct {
-	State wire.JobState `json:"state" enum:"running,done,failed"`
-	Done  int64         `json:"done" doc:"Rows read, and at the end documents composed; for a rollback, batches of the journal read."`
-	Total int64         `json:"total" doc:"About how many there are."`
-	Step  string        `json:"step,omitempty" doc:"What it is doing, while it runs: creating, filling, saving the checkpoint, opening, catching up, verifying, preparing the promotion, handing over, saving the live checkpoint, promoting, adopting letters, releasing the journal, retiring."`
-	Error string        `json:"error,omitempty"`
-
-	Retrying    string                   `json:"retrying,omitempty" doc:"The error after which the step is being repeated."`
-	Refused     *projectors.MissingError `json:"refused,omitempty" doc:"Set if it failed because readers would lose documents."`
-	DeadLetters int64                    `json:"dead_letters,omitempty" doc:"How many dead letters the projector has at the end."`
-}
-
 func (s *viewRoutes) registerRebuild(api huma.API) {
 	start := route.Start("start-rebuild", "/v1/views/{view}/rebuild", "views", "Build a new generation of the view and promote it, while the live generation continues to serve requests", 404, 409)
 	huma.Register(api, start, s.startRebuild)
 	huma.Register(api, route.Get("get-rebuild", "/v1/views/{view}/rebuild", "views", "Read the progress of the latest rebuild", 404), s.getChange(changeRebuild))
 }
 
-func (s *viewRoutes) startRebuild(_ context.Context, in *promoteInput) (*jobResponse[rebuildBody], error) {
+func (s *viewRoutes) startRebuild(_ context.Context, in *promoteInput) (*jobResponse[wire.RebuildBody], error) {
 	return s.startChange(in, changeRebuild)
 }
 
@@ -94,7 +72,7 @@ func (c change) run(ctx context.Context, p reads.Projector, progress projectors.
 	return p.Rebuild(ctx, progress)
 }
 
-func (s *viewRoutes) startChange(in *promoteInput, kind change) (*jobResponse[rebuildBody], error) {
+func (s *viewRoutes) startChange(in *promoteInput, kind change) (*jobResponse[wire.RebuildBody], error) {
 	v, err := s.views.Following(in.View, "rebuilt or rolled back")
 	if err != nil {
 		return nil, err
@@ -111,12 +89,12 @@ func (s *viewRoutes) startChange(in *promoteInput, kind change) (*jobResponse[re
 	if !started {
 		return nil, route.NewProblem(route.CodeJobRunning, "view %s is being rebuilt or rolled back; see /v1/views/%s/rebuild and /rollback", v.Name(), v.Name())
 	}
-	return &jobResponse[rebuildBody]{Location: "/v1/views/" + v.Name() + "/" + string(kind), Body: rebuildState(j, targets)}, nil
+	return &jobResponse[wire.RebuildBody]{Location: "/v1/views/" + v.Name() + "/" + string(kind), Body: rebuildState(j, targets)}, nil
 }
 
 // getChange returns the handler that reads the progress of the latest change of a kind.
-func (s *viewRoutes) getChange(kind change) func(context.Context, *route.ViewInput) (*jobResponse[rebuildBody], error) {
-	return func(_ context.Context, in *route.ViewInput) (*jobResponse[rebuildBody], error) {
+func (s *viewRoutes) getChange(kind change) func(context.Context, *route.ViewInput) (*jobResponse[wire.RebuildBody], error) {
+	return func(_ context.Context, in *route.ViewInput) (*jobResponse[wire.RebuildBody], error) {
 		v, err := s.views.Find(in.View)
 		if err != nil {
 			return nil, err
@@ -125,15 +103,15 @@ func (s *viewRoutes) getChange(kind change) func(context.Context, *route.ViewInp
 		if j == nil {
 			return nil, route.NewProblem(route.CodeJobNotFound, "no %s of view %s was started since the daemon was started", kind, v.Name())
 		}
-		return &jobResponse[rebuildBody]{Body: rebuildState(j, v.Projectors())}, nil
+		return &jobResponse[wire.RebuildBody]{Body: rebuildState(j, v.Projectors())}, nil
 	}
 }
 
 // sinkStates are the progress of the change in each sink. They are the detail of its job.
-type sinkStates map[string]sinkRebuild
+type sinkStates map[string]wire.SinkRebuild
 
 // rebuildState returns the progress of a rebuild, rollback or retirement.
-func rebuildState(j *job, targets map[string]reads.Projector) rebuildBody {
+func rebuildState(j *job, targets map[string]reads.Projector) wire.RebuildBody {
 	status, detail := j.snapshot()
 	sinks := maps.Clone(detail.(sinkStates))
 	for sink, state := range sinks {
@@ -150,14 +128,14 @@ func rebuildState(j *job, targets map[string]reads.Projector) rebuildBody {
 		}
 		sinks[sink] = state
 	}
-	return rebuildBody{View: status.Subject, State: status.State, Started: status.Started, Finished: status.Finished, Sinks: sinks}
+	return wire.RebuildBody{View: status.Subject, State: status.State, Started: status.Started, Finished: status.Finished, Sinks: sinks}
 }
 
 // plan returns the job that makes the change in all the given sinks at once.
 func (c change) plan(view string, targets map[string]reads.Projector, allowMissing bool) jobPlan {
 	sinks := sinkStates{}
 	for sink := range targets {
-		sinks[sink] = sinkRebuild{State: wire.JobRunning}
+		sinks[sink] = wire.SinkRebuild{State: wire.JobRunning}
 	}
 	return jobPlan{
 		kind: string(c), subject: view, besides: []string{string(changeRebuild), string(changeRollback), string(changeRetire)}, unit: c.unit(), detail: sinks,
@@ -201,12 +179,12 @@ func earliestStep(targets map[string]reads.Projector) string {
 
 // progressIn sets the progress in one sink. The job has the mean of all sinks, so that it counts each document once.
 func (j *job) progressIn(sink string, done, total int64) {
-	j.changeIn(sink, func(state *sinkRebuild) { state.Done, state.Total = done, total })
+	j.changeIn(sink, func(state *wire.SinkRebuild) { state.Done, state.Total = done, total })
 }
 
 // finishIn sets the result in one sink.
 func (j *job) finishIn(sink string, parked int, err error) {
-	j.changeIn(sink, func(state *sinkRebuild) {
+	j.changeIn(sink, func(state *wire.SinkRebuild) {
 		state.State, state.DeadLetters = wire.JobDone, int64(parked)
 		if err != nil {
 			state.State, state.Error = wire.JobFailed, err.Error()
@@ -218,7 +196,7 @@ func (j *job) finishIn(sink string, parked int, err error) {
 	})
 }
 
-func (j *job) changeIn(sink string, edit func(*sinkRebuild)) {
+func (j *job) changeIn(sink string, edit func(*wire.SinkRebuild)) {
 	var done, total int64
 	j.change(func(detail any) any {
 		sinks := maps.Clone(detail.(sinkStates))

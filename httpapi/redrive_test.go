@@ -257,7 +257,7 @@ func TestLettersOfNobody(t *testing.T) {
 func TestWatchLetters(t *testing.T) {
 	w := newWorld(t, nil)
 	parkMany(t, w, "orders.search", 2)
-	first := into[changesBody](t, w.get("/v1/deadletters/changes").want(t, 200))
+	first := into[wire.ChangesBody](t, w.get("/v1/deadletters/changes").want(t, 200))
 	if len(first.Changes) != 0 || first.Missed {
 		t.Fatalf("what was before: %+v", first)
 	}
@@ -267,15 +267,15 @@ func TestWatchLetters(t *testing.T) {
 	}()
 	parkMany(t, w, "orders.cache", 1)
 	must(t, w.letters.Resolve(t.Context(), "orders.search", "1", 5))
-	got := into[changesBody](t, (<-answers).want(t, 200))
+	got := into[wire.ChangesBody](t, (<-answers).want(t, 200))
 	if len(got.Changes) != 1 || got.Changes[0].Kind != deadletter.Resolved || got.Changes[0].Letter.DocumentID != "1" || got.Missed {
 		t.Errorf("%+v", got)
 	}
-	if none := into[changesBody](t, w.get("/v1/deadletters/changes?wait=1ms&after="+got.Next).want(t, 200)); len(none.Changes) != 0 || none.Missed {
+	if none := into[wire.ChangesBody](t, w.get("/v1/deadletters/changes?wait=1ms&after="+got.Next).want(t, 200)); len(none.Changes) != 0 || none.Missed {
 		t.Errorf("%+v", none)
 	}
 	// A client that continues from an earlier run of the daemon learns that it may have missed changes.
-	if other := into[changesBody](t, w.get("/v1/deadletters/changes?after=1-1").want(t, 200)); !other.Missed {
+	if other := into[wire.ChangesBody](t, w.get("/v1/deadletters/changes?after=1-1").want(t, 200)); !other.Missed {
 		t.Errorf("%+v", other)
 	}
 }
@@ -283,9 +283,9 @@ func TestWatchLetters(t *testing.T) {
 // A client that waits for changes of dead letters does not delay a stop.
 func TestWaitForLettersEndsWithTheServer(t *testing.T) {
 	w := newWorld(t, func(c *route.Config, _ *Parts) { c.MaxWait = time.Hour })
-	next := into[changesBody](t, w.get("/v1/deadletters/changes").want(t, 200)).Next
+	next := into[wire.ChangesBody](t, w.get("/v1/deadletters/changes").want(t, 200)).Next
 	w.server.Drain()
-	if got := into[changesBody](t, w.get("/v1/deadletters/changes?wait=1h&after="+next).want(t, 200)); got.Next != next {
+	if got := into[wire.ChangesBody](t, w.get("/v1/deadletters/changes?wait=1h&after="+next).want(t, 200)); got.Next != next {
 		t.Errorf("got %+v, want to go on with %s", got, next)
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -18,15 +19,10 @@ type rollbackInput struct {
 	AllowAccessChange bool `query:"allow_access_change" doc:"Roll back even if that changes what the access rules compare or show."`
 }
 
-type generationsBody struct {
-	View  string                                   `json:"view"`
-	Sinks map[string][]projectors.GenerationStatus `json:"sinks" doc:"Ordered by number."`
-}
-
 func (s *viewRoutes) registerRollback(api huma.API) {
 	start := route.Start("start-rollback", "/v1/views/{view}/rollback", "views",
 		"Make the previous generation live again when it has caught up", 404, 409)
-	huma.Register(api, start, func(_ context.Context, in *rollbackInput) (*jobResponse[rebuildBody], error) {
+	huma.Register(api, start, func(_ context.Context, in *rollbackInput) (*jobResponse[wire.RebuildBody], error) {
 		if err := s.checkRollback(in); err != nil {
 			return nil, err
 		}
@@ -52,14 +48,14 @@ func (s *viewRoutes) checkRollback(in *rollbackInput) error {
 	return nil
 }
 
-func (s *viewRoutes) listGenerations(_ context.Context, in *route.ViewInput) (*response[generationsBody], error) {
+func (s *viewRoutes) listGenerations(_ context.Context, in *route.ViewInput) (*response[wire.GenerationsBody], error) {
 	v, err := s.views.Find(in.View)
 	if err != nil {
 		return nil, err
 	}
-	body := generationsBody{View: v.Name(), Sinks: map[string][]projectors.GenerationStatus{}}
+	body := wire.GenerationsBody{View: v.Name(), Sinks: map[string][]projectors.GenerationStatus{}}
 	for sink, p := range v.Projectors() {
 		body.Sinks[sink] = append([]projectors.GenerationStatus{}, p.Status().Generations...)
 	}
-	return &response[generationsBody]{Body: body}, nil
+	return &response[wire.GenerationsBody]{Body: body}, nil
 }

@@ -28,13 +28,13 @@ func TestRollback(t *testing.T) {
 	w.do(http.MethodPost, "/v1/views/orders/rollback").want(t, 409)
 	w.do(http.MethodPost, "/v1/views/orders/rebuild").want(t, 409)
 	w.get("/v1/views/orders/rebuild").want(t, 404)
-	if s := into[rebuildBody](t, w.get("/v1/views/orders/rollback").want(t, 200)).Sinks["cache"]; s.Done != 2 || s.Total != 5 {
+	if s := into[wire.RebuildBody](t, w.get("/v1/views/orders/rollback").want(t, 200)).Sinks["cache"]; s.Done != 2 || s.Total != 5 {
 		t.Errorf("got %+v", s)
 	}
 	leave <- nil
-	var state rebuildBody
+	var state wire.RebuildBody
 	devstack.Eventually(t, time.Minute, func() error {
-		state = into[rebuildBody](t, w.get("/v1/views/orders/rollback").want(t, 200))
+		state = into[wire.RebuildBody](t, w.get("/v1/views/orders/rollback").want(t, 200))
 		if state.State == wire.JobRunning {
 			return fmt.Errorf("%+v", state)
 		}
@@ -54,9 +54,9 @@ func TestRetire(t *testing.T) {
 	}
 	w.search.retire = func(context.Context, projectors.Progress) error { return projectors.ErrNotRunning }
 	w.do(http.MethodPost, "/v1/views/orders/retire").want(t, 202).header(t, "Location", "/v1/views/orders/retire")
-	var state rebuildBody
+	var state wire.RebuildBody
 	devstack.Eventually(t, time.Minute, func() error {
-		state = into[rebuildBody](t, w.get("/v1/views/orders/retire").want(t, 200))
+		state = into[wire.RebuildBody](t, w.get("/v1/views/orders/retire").want(t, 200))
 		if state.State == wire.JobRunning {
 			return fmt.Errorf("%+v", state)
 		}
@@ -72,7 +72,7 @@ func TestGenerations(t *testing.T) {
 	w.cache.status.Generations = []projectors.GenerationStatus{
 		{Number: 1, Current: true, Offset: 7, LSN: "0/10", Refusal: "is gone"}, {Number: 2, Live: true},
 	}
-	got := into[generationsBody](t, w.get("/v1/views/orders/generations").want(t, 200))
+	got := into[wire.GenerationsBody](t, w.get("/v1/views/orders/generations").want(t, 200))
 	if cache := got.Sinks["cache"]; len(got.Sinks) != 2 || len(cache) != 2 || cache[0] != w.cache.status.Generations[0] || !cache[1].Live {
 		t.Errorf("got %+v", got)
 	}

@@ -204,14 +204,14 @@ func TestRebuild(t *testing.T) {
 	w.do(http.MethodPost, "/v1/views/orders/rebuild").want(t, 202).header(t, "Location", "/v1/views/orders/rebuild")
 	<-progressed
 	w.do(http.MethodPost, "/v1/views/orders/rebuild").want(t, 409)
-	state := into[rebuildBody](t, w.get("/v1/views/orders/rebuild").want(t, 200))
+	state := into[wire.RebuildBody](t, w.get("/v1/views/orders/rebuild").want(t, 200))
 	if s := state.Sinks["cache"]; state.State != wire.JobRunning || s.State != wire.JobRunning || s.Done != 3 || s.Total != 10 {
 		t.Errorf("got %+v", state)
 	}
 	leave <- nil
-	ended := func(want wire.JobState) (state rebuildBody) {
+	ended := func(want wire.JobState) (state wire.RebuildBody) {
 		devstack.Eventually(t, time.Minute, func() error {
-			state = into[rebuildBody](t, w.get("/v1/views/orders/rebuild").want(t, 200))
+			state = into[wire.RebuildBody](t, w.get("/v1/views/orders/rebuild").want(t, 200))
 			if state.State != want {
 				return fmt.Errorf("%+v", state)
 			}
@@ -263,10 +263,10 @@ func TestDeadLetters(t *testing.T) {
 	for _, l := range letters {
 		must(t, w.letters.Park(t.Context(), l))
 	}
-	var all []letter
+	var all []wire.Letter
 	cursor := ""
 	for {
-		body := into[lettersBody](t, w.get("/v1/deadletters?limit=2&cursor="+cursor).want(t, 200))
+		body := into[wire.LettersBody](t, w.get("/v1/deadletters?limit=2&cursor="+cursor).want(t, 200))
 		all = append(all, body.Letters...)
 		if cursor = body.Cursor; cursor == "" {
 			break
@@ -275,11 +275,11 @@ func TestDeadLetters(t *testing.T) {
 	if len(all) != 3 || all[0].DocumentID != "1" || all[0].Offset != 5 || all[0].Payload != nil || all[0].PayloadSize != 7 || all[2].View != "other" {
 		t.Fatalf("got %+v", all)
 	}
-	first := into[letter](t, w.get("/v1/deadletters/"+all[0].ID).want(t, 200))
+	first := into[wire.Letter](t, w.get("/v1/deadletters/"+all[0].ID).want(t, 200))
 	if string(first.Payload) != `{"a":1}` || first.Reason != "mapper_parsing_exception" {
 		t.Errorf("got %+v", first)
 	}
-	second := into[letter](t, w.get("/v1/deadletters/"+all[1].ID).want(t, 200))
+	second := into[wire.Letter](t, w.get("/v1/deadletters/"+all[1].ID).want(t, 200))
 	var bytes []byte
 	if err := json.Unmarshal(second.Payload, &bytes); err != nil || string(bytes) != "\xffno json" {
 		t.Errorf("payload that is not JSON: %s, %v", second.Payload, err)
@@ -288,7 +288,7 @@ func TestDeadLetters(t *testing.T) {
 	for query, want := range map[string]int{
 		"view=other": 1, "projector=orders.search": 2, "document=1": 2, "document=a%2Fb": 1, "since=2020-01-01T00:00:00Z": 3, "since=2200-01-01T00:00:00Z": 0,
 	} {
-		if got := into[lettersBody](t, w.get("/v1/deadletters?"+query).want(t, 200)).Letters; len(got) != want {
+		if got := into[wire.LettersBody](t, w.get("/v1/deadletters?"+query).want(t, 200)).Letters; len(got) != want {
 			t.Errorf("%s: %d letters, want %d", query, len(got), want)
 		}
 	}

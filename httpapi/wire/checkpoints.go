@@ -39,3 +39,15 @@ func CheckpointStatusOf(m *copies.Manifest) CheckpointStatus {
 	}
 	return s
 }
+
+// CheckpointsBody is the list of the stored copies of the mirror.
+type CheckpointsBody struct {
+	Checkpoints []CheckpointStatus `json:"checkpoints" doc:"Ordered by offset."`
+	Damaged     []string           `json:"damaged,omitempty" doc:"The errors of copies that cannot be read."`
+}
+
+// CheckpointBody is the progress of making a copy of the mirror.
+type CheckpointBody struct {
+	Job
+	Result *CheckpointStatus `json:"result,omitempty" doc:"The copy, when it is complete."`
+}

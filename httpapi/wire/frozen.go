@@ -34,3 +34,19 @@ func FrozenStatusOf(r *asof.Record) FrozenStatus {
 	}
 	return s
 }
+
+// AsofBody is the progress of making a view as of a moment.
+type AsofBody struct {
+	View       string        `json:"view" doc:"The view that the new one is made from."`
+	Name       string        `json:"name" doc:"Name of the new view."`
+	At         string        `json:"at"`
+	Checkpoint string        `json:"checkpoint" doc:"The copy of the mirror from which the view is made."`
+	State      JobState      `json:"state" enum:"running,done,failed"`
+	Started    time.Time     `json:"started"`
+	Finished   time.Time     `json:"finished,omitzero"`
+	Unit       string        `json:"unit" doc:"The unit of done and total: bytes of the checkpoint, batches of the journal, or documents."`
+	Done       int64         `json:"done"`
+	Total      int64         `json:"total"`
+	Result     *FrozenStatus `json:"result,omitempty" doc:"The new view, when it is complete."`
+	Error      string        `json:"error,omitempty"`
+}
