@@ -29,7 +29,7 @@ func (f *LetterFilter) filter() letterSelection {
 
 // checkOwner refuses a view or a projector that does not exist, unless dead letters of it remain.
 func (s *letterRoutes) checkOwner(ctx context.Context, f *LetterFilter) error {
-	if f.View == "" && f.Projector == "" {
+	if f.View == "" && f.Projector == "" || s.checkNames == nil {
 		return nil
 	}
 	left := false
@@ -40,11 +40,19 @@ func (s *letterRoutes) checkOwner(ctx context.Context, f *LetterFilter) error {
 	if err != nil {
 		return s.lettersProblem(err)
 	}
-	if f.View != "" && !left {
-		_, err = s.views.Find(f.View)
+	if left {
+		return nil
 	}
-	if f.Projector != "" && !left && err == nil {
-		_, err = s.views.Projector(f.Projector)
+	return s.checkNames(f.View, f.Projector)
+}
+
+// checkRunning returns a Problem if the server has no such view or projector. An empty name is not checked.
+func (s *Server) checkRunning(view, projector string) (err error) {
+	if view != "" {
+		_, err = s.views.Find(view)
+	}
+	if projector != "" && err == nil {
+		_, err = s.views.Projector(projector)
 	}
 	return err
 }

@@ -22,6 +22,8 @@ type letterRoutes struct {
 	log     *slog.Logger
 	started time.Time
 	views   *reads.Views
+	// checkNames refuses a view or a projector that does not run. It is nil without a daemon, where none runs.
+	checkNames func(view, projector string) error
 }
 
 type lettersInput struct {

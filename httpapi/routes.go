@@ -26,7 +26,9 @@ func (s *Server) routes(parts *Parts) (http.Handler, error) {
 		letters: s.letters, log: s.log, schemas: parts.Schemas, translator: parts.Translator, views: s.views, reads: s.reads,
 	}
 	streams := &eventStoreRoutes{cfg: s.cfg, reads: s.reads, log: s.log, store: parts.EventStore, translator: parts.Translator, views: s.views}
-	letters := &letterRoutes{cfg: s.cfg, ending: s.ending, jobs: s.jobs, letters: s.letters, log: s.log, started: s.started, views: s.views}
+	letters := &letterRoutes{
+		cfg: s.cfg, ending: s.ending, jobs: s.jobs, letters: s.letters, log: s.log, started: s.started, views: s.views, checkNames: s.checkRunning,
+	}
 	schemas := &schemaRoutes{cfg: s.cfg, schemas: parts.Schemas}
 	designs := &designRoutes{
 		designer: parts.Designer, log: s.log, mirror: s.mirror, personal: s.personal, isSecret: s.isSecret, previews: make(chan struct{}, maxPreviews), timeout: previewTimeout,

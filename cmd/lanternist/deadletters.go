@@ -3,8 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"net/url"
 	"strconv"
@@ -12,11 +10,9 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
-	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/daemon/stores"
-	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/daemon"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
-	"github.com/lanternist/lanternist/store/deadletter"
 )
 
 type deadlettersCmd struct {
@@ -54,13 +50,6 @@ func (f *letterFilter) query() url.Values {
 	return q
 }
 
-func (f *letterFilter) filter() deadletter.Filter {
-	return deadletter.Filter{
-		Projector: f.Projector, View: f.View, DocumentID: f.Document, Class: f.Class, Reason: f.Reason, Since: f.Since, Until: f.Until,
-		WithSent: true,
-	}
-}
-
 type deadlettersListCmd struct {
 	configFlag
 	letterFilter
@@ -74,42 +63,17 @@ type deadlettersShowCmd struct {
 	ID   string `arg:"" help:"The letter's id, as list prints it."`
 }
 
-// letter is a dead letter as the commands print it. It comes from the daemon or from the store.
-type letter struct {
-	ID          string          `json:"id"`
-	Projector   string          `json:"projector"`
-	View        string          `json:"view,omitempty"`
-	Generation  int             `json:"generation,omitempty"`
-	DocumentID  string          `json:"document_id"`
-	Offset      event.Offset    `json:"offset"`
-	Keys        []string        `json:"keys,omitempty"`
-	Reason      string          `json:"reason"`
-	Class       string          `json:"class"`
-	Attempts    int             `json:"attempts"`
-	Time        time.Time       `json:"time"`
-	Last        time.Time       `json:"last,omitzero"`
-	RetryAt     time.Time       `json:"retry_at,omitzero"`
-	PayloadSize int             `json:"payload_size"`
-	Payload     json.RawMessage `json:"payload,omitempty"`
-}
-
-func letterOf(l deadletter.Letter) letter {
-	view, id := l.Document()
-	out := letter{ID: l.ID, Projector: l.Projector, View: view, Generation: l.Generation, DocumentID: id, Offset: l.Offset,
-		Keys: l.Keys, Reason: l.Reason, Class: l.Class, Attempts: l.Attempts, Time: l.Time, Last: l.Last, RetryAt: l.RetryAt, PayloadSize: l.PayloadSize}
-	if json.Valid(l.Payload) {
-		out.Payload = l.Payload
-	}
-	return out
-}
-
 // Run lists letters. Without a running daemon, it reads them from the store.
 func (c *deadlettersListCmd) Run(a *app) error {
 	cfg, client, err := c.connect()
 	if err != nil {
 		return err
 	}
-	letters, err := c.letters(a.ctx, cfg, client)
+	var letters []wire.Letter
+	err = a.withAPI(cfg, client, daemon.Offline.ReadLetters, func(ctx context.Context, client *remote.Client) (err error) {
+		letters, err = c.letters(ctx, client)
+		return err
+	})
 	if err != nil {
 		return lettersError(err, "")
 	}
@@ -135,7 +99,7 @@ func (c *deadlettersListCmd) Run(a *app) error {
 }
 
 // nextSteps returns the commands that handle letters. Only letters of live generations can be redriven.
-func nextSteps(letters []letter) []string {
+func nextSteps(letters []wire.Letter) []string {
 	var redrive, discard []string
 	seen := map[string]bool{}
 	for _, l := range letters {
@@ -157,20 +121,13 @@ func nextSteps(letters []letter) []string {
 	return append(redrive, discard...)
 }
 
-func (c *deadlettersListCmd) letters(ctx context.Context, cfg *config.Config, client *remote.Client) ([]letter, error) {
-	letters := []letter{}
+func (c *deadlettersListCmd) letters(ctx context.Context, client *remote.Client) ([]wire.Letter, error) {
+	letters := []wire.Letter{}
 	query := c.query()
 	for len(letters) < c.Limit {
 		query.Set("limit", strconv.Itoa(min(c.Limit-len(letters), 1000)))
-		var page struct {
-			Letters []letter `json:"letters"`
-			Cursor  string   `json:"cursor"`
-		}
-		err := client.Get(ctx, "/v1/deadletters", query, &page)
-		if errors.Is(err, remote.ErrNoDaemon) {
-			return c.stored(ctx, cfg)
-		}
-		if err != nil {
+		var page wire.LettersBody
+		if err := client.Get(ctx, "/v1/deadletters", query, &page); err != nil {
 			return nil, err
 		}
 		letters = append(letters, page.Letters...)
@@ -182,44 +139,16 @@ func (c *deadlettersListCmd) letters(ctx context.Context, cfg *config.Config, cl
 	return letters, nil
 }
 
-// errEnough ends a listing that has reached its limit.
-var errEnough = errors.New("enough")
-
-func (c *deadlettersListCmd) stored(ctx context.Context, cfg *config.Config) ([]letter, error) {
-	letters := []letter{}
-	err := stores.With(ctx, cfg, stores.Letters, func(s *stores.Stores) error {
-		return s.Letters.List(ctx, c.filter(), func(l deadletter.Letter) error {
-			if len(letters) == c.Limit {
-				return errEnough
-			}
-			letters = append(letters, letterOf(l))
-			return nil
-		})
-	})
-	if errors.Is(err, errEnough) {
-		err = nil
-	}
-	return letters, err
-}
-
 // Run shows one letter.
 func (c *deadlettersShowCmd) Run(a *app) error {
 	cfg, client, err := c.connect()
 	if err != nil {
 		return err
 	}
-	var l letter
-	err = client.Get(a.ctx, "/v1/deadletters/"+url.PathEscape(c.ID), nil, &l)
-	if errors.Is(err, remote.ErrNoDaemon) {
-		err = stores.With(a.ctx, cfg, stores.Letters, func(s *stores.Stores) error {
-			stored, ok, err := s.Letters.Get(a.ctx, c.ID)
-			if err == nil && !ok {
-				err = badInput(fmt.Errorf("there is no dead letter %s; see: lanternist deadletters list", c.ID))
-			}
-			l = letterOf(stored)
-			return err
-		})
-	}
+	var l wire.Letter
+	err = a.withAPI(cfg, client, daemon.Offline.ReadLetters, func(ctx context.Context, client *remote.Client) error {
+		return client.Get(ctx, "/v1/deadletters/"+url.PathEscape(c.ID), nil, &l)
+	})
 	if err != nil {
 		return lettersError(err, c.ID)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
 )
 
@@ -28,15 +29,7 @@ func (c *deadlettersWatchCmd) Run(a *app) error {
 	query := c.query()
 	query.Set("wait", min(watchWait, cfg.HTTP.MaxWait.D()).String())
 	for first := true; ; first = false {
-		var page struct {
-			Changes []struct {
-				Kind   string    `json:"kind"`
-				Time   time.Time `json:"time"`
-				Letter letter    `json:"letter"`
-			} `json:"changes"`
-			Next   string `json:"next"`
-			Missed bool   `json:"missed"`
-		}
+		var page wire.ChangesBody
 		err := client.Get(a.ctx, "/v1/deadletters/changes", query, &page)
 		if a.ctx.Err() != nil {
 			return nil //nolint:nilerr // interrupted by the user

@@ -13,8 +13,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
-	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/daemon/stores"
+	"github.com/lanternist/lanternist/daemon"
 	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/store/deadletter"
@@ -32,8 +31,9 @@ type letterChoice struct {
 
 // check returns an error if the filter is invalid, or unless either a filter or --all is given.
 func (c *letterChoice) check(do string) error {
-	f := c.filter()
-	f.ID = c.ID
+	f := deadletter.Filter{
+		ID: c.ID, Projector: c.Projector, View: c.View, DocumentID: c.Document, Class: c.Class, Reason: c.Reason, Since: c.Since, Until: c.Until,
+	}
 	switch {
 	case f.All() && !c.All:
 		return badInput(fmt.Errorf("say which dead letters to %s: an id, a filter such as --projector, or --all; see: lanternist deadletters list", do))
@@ -68,13 +68,7 @@ func (c *deadlettersRedriveCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	bar := a.newProgress("redrive dead letters", "letters")
-	var work letterWork
-	err = client.Do(a.ctx, http.MethodPost, "/v1/deadletters/redrive", c.query(), &work)
-	if err == nil && !c.DryRun {
-		work, err = followLetters(a.ctx, client, "/v1/deadletters/redrive", work, bar)
-	}
-	bar.Finish()
+	work, err := c.ask(a.ctx, client, http.MethodPost, "/v1/deadletters/redrive", a.newProgress("redrive dead letters", "letters"))
 	if errors.Is(err, remote.ErrNoDaemon) {
 		return fmt.Errorf("%w; letters are tried again by the daemon that writes the documents; start it: lanternist run --config %s", err, c.File)
 	}
@@ -93,15 +87,15 @@ func lettersError(err error, id string) error {
 	return remote.Refusal(err)
 }
 
-// followLetters waits for the end of work. If this command ends early, the daemon continues.
-func followLetters(ctx context.Context, client *remote.Client, path string, work letterWork, bar *output.Progress) (letterWork, error) {
-	for work.State == "running" {
+// ask starts work on the letters, and waits for its end. If this command ends early, the daemon continues.
+func (c *letterChoice) ask(ctx context.Context, client *remote.Client, method, path string, bar *output.Progress) (work letterWork, err error) {
+	defer bar.Finish()
+	err = client.Do(ctx, method, path, c.query(), &work)
+	for err == nil && work.State == "running" {
 		bar.Set(int64(work.Done+work.Left), int64(work.Letters))
-		if err := poll(ctx, client, path, &work, "the daemon goes on with the "+work.Kind+": lanternist status"); err != nil {
-			return work, err
-		}
+		err = poll(ctx, client, "/v1/deadletters/"+work.Kind, &work, "the daemon goes on with the "+work.Kind+": lanternist status")
 	}
-	return work, nil
+	return work, err
 }
 
 // print prints what was done, or would be. It returns an error if the work failed or letters were refused again.
@@ -190,16 +184,11 @@ func (c *deadlettersDiscardCmd) Run(a *app) error {
 			return err
 		}
 	}
-	bar := a.newProgress("discard dead letters", "letters")
 	var work letterWork
-	err = client.Do(a.ctx, http.MethodDelete, "/v1/deadletters", c.query(), &work)
-	if err == nil && !c.DryRun {
-		work, err = followLetters(a.ctx, client, "/v1/deadletters/discard", work, bar)
-	}
-	bar.Finish()
-	if errors.Is(err, remote.ErrNoDaemon) {
-		work, err = c.stored(a.ctx, cfg)
-	}
+	err = a.withAPI(cfg, client, daemon.Offline.DiscardLetters, func(ctx context.Context, client *remote.Client) (err error) {
+		work, err = c.ask(ctx, client, http.MethodDelete, "/v1/deadletters", a.newProgress("discard dead letters", "letters"))
+		return err
+	})
 	if err != nil {
 		return lettersError(err, c.ID)
 	}
@@ -218,43 +207,4 @@ func confirm(a *app, question, noTerminal, declined string) error {
 		return badInput(errors.New(declined))
 	}
 	return nil
-}
-
-// stored removes letters from the store while no daemon is running.
-func (c *deadlettersDiscardCmd) stored(ctx context.Context, cfg *config.Config) (letterWork, error) {
-	work := letterWork{State: "planned", Kind: "discard"}
-	if cfg.Journal.OnNATS() && !stores.HasBackend(cfg) {
-		return work, errors.New("no daemon answers here, and one elsewhere may be using the same bucket; ask it, or start it: lanternist run")
-	}
-	f := c.filter()
-	f.ID = c.ID
-	err := stores.With(ctx, cfg, stores.ControlOnly, func(open *stores.Stores) error {
-		if err := open.Migrate(ctx); err != nil {
-			return err
-		}
-		store := open.Letters
-		err := store.List(ctx, f, func(l deadletter.Letter) error {
-			if n := len(work.Projectors); n == 0 || work.Projectors[n-1].Projector != l.Projector {
-				work.Projectors = append(work.Projectors, wire.ProjectorsWork{Projector: l.Projector, Action: "removed; the sink keeps what it has"})
-			}
-			p := &work.Projectors[len(work.Projectors)-1]
-			if p.Letters++; p.Letters <= 20 {
-				p.IDs, p.Offsets = append(p.IDs, l.ID), append(p.Offsets, l.Offset.String())
-			}
-			work.Letters++
-			return nil
-		})
-		switch {
-		case err != nil:
-			return err
-		case work.Letters == 0 && !f.All():
-			return badInput(errors.New("no dead letter is as the filter says; see: lanternist deadletters list"))
-		case c.DryRun:
-			return nil
-		}
-		work.State = "done"
-		work.Done, err = store.DiscardAll(ctx, f, nil, nil)
-		return err
-	})
-	return work, err
 }

@@ -35,15 +35,15 @@ func TestOneLetterIsSingular(t *testing.T) {
 }
 
 func TestListSuggestsRedriveOnlyForLiveGenerations(t *testing.T) {
-	live, old, relay := letter{Projector: "line.postgres", Generation: 2}, letter{Projector: "line.postgres-g1", Generation: 1}, letter{Projector: "relay.a-g0"}
+	live, old, relay := wire.Letter{Projector: "line.postgres", Generation: 2}, wire.Letter{Projector: "line.postgres-g1", Generation: 1}, wire.Letter{Projector: "relay.a-g0"}
 	const discard = "line.postgres-g1 is not live, so its letters affect no reader. Discard them: lanternist deadletters discard --projector line.postgres-g1"
 	for _, c := range []struct {
-		letters []letter
+		letters []wire.Letter
 		want    []string
 	}{
-		{[]letter{live, relay}, []string{"Try them again: lanternist deadletters redrive --all"}},
-		{[]letter{old, old}, []string{discard}},
-		{[]letter{old, live}, []string{"Try those of line.postgres again: lanternist deadletters redrive --projector line.postgres", discard}},
+		{[]wire.Letter{live, relay}, []string{"Try them again: lanternist deadletters redrive --all"}},
+		{[]wire.Letter{old, old}, []string{discard}},
+		{[]wire.Letter{old, live}, []string{"Try those of line.postgres again: lanternist deadletters redrive --projector line.postgres", discard}},
 	} {
 		if got := nextSteps(c.letters); !slices.Equal(got, c.want) {
 			t.Errorf("got %q, want %q", got, c.want)
