@@ -18,23 +18,26 @@ type Archiver interface {
 	Status() archive.Status
 }
 
-func (s *Server) registerArchive(api huma.API) {
+// archiveRoutes archives the journal. archiver may be nil.
+type archiveRoutes struct{ archiver Archiver }
+
+func (s archiveRoutes) register(api huma.API) {
 	const path = "/v1/journal/archive"
 	start := route.Start("archive-journal", path, "operation", "Archive everything up to the journal's end now", 501)
 	huma.Register(api, start, func(context.Context, *struct{}) (*jobResponse[wire.ArchiveStatus], error) {
-		if s.parts.Archive == nil {
+		if s.archiver == nil {
 			return nil, errNoArchive()
 		}
-		wanted := s.parts.Archive.Request()
-		out := &jobResponse[wire.ArchiveStatus]{Location: path, Body: wire.ArchiveStatusOf(s.parts.Archive.Status())}
+		wanted := s.archiver.Request()
+		out := &jobResponse[wire.ArchiveStatus]{Location: path, Body: wire.ArchiveStatusOf(s.archiver.Status())}
 		out.Body.Wanted = wanted // also when it is archived already
 		return out, nil
 	})
 	huma.Register(api, route.Get("get-archive", path, "operation", "Read the state of the journal's archive", 501), func(context.Context, *struct{}) (*jobResponse[wire.ArchiveStatus], error) {
-		if s.parts.Archive == nil {
+		if s.archiver == nil {
 			return nil, errNoArchive()
 		}
-		return &jobResponse[wire.ArchiveStatus]{Location: path, Body: wire.ArchiveStatusOf(s.parts.Archive.Status())}, nil
+		return &jobResponse[wire.ArchiveStatus]{Location: path, Body: wire.ArchiveStatusOf(s.archiver.Status())}, nil
 	})
 }
 

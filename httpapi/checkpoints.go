@@ -2,20 +2,30 @@ package httpapi
 
 import (
 	"context"
+	"log/slog"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/httpapi/wire"
+	"github.com/lanternist/lanternist/store/mirror/copies"
 )
+
+// checkpointRoutes lists and makes copies of the mirror.
+type checkpointRoutes struct {
+	cfg    *route.Config
+	jobs   *jobs
+	keeper *copies.Keeper // nil without an archive
+	log    *slog.Logger
+}
 
 const (
 	kindCheckpoint = "checkpoint"
 	mirrorSubject  = "mirror"
 )
 
-func (s *Server) registerCheckpoints(api huma.API) {
+func (s *checkpointRoutes) registerCheckpoints(api huma.API) {
 	const path = "/v1/mirror/checkpoints"
 	huma.Register(api, route.Get("list-checkpoints", path, "operation", "List the stored copies of the mirror", 501, 503), s.listCheckpoints)
 	start := route.Start("make-checkpoint", path, "operation", "Make a copy of the mirror now, and store it", 409, 501)
@@ -40,13 +50,13 @@ func noArchive() *route.Problem {
 	return route.NewProblem(route.CodeNotConfigured, "no archive is configured, so mirror checkpoints cannot be stored; add: archive: {url: file://data/archive}")
 }
 
-func (s *Server) listCheckpoints(ctx context.Context, _ *struct{}) (*response[wire.CheckpointsBody], error) {
-	if s.parts.Checkpoints == nil {
+func (s *checkpointRoutes) listCheckpoints(ctx context.Context, _ *struct{}) (*response[wire.CheckpointsBody], error) {
+	if s.keeper == nil {
 		return nil, noArchive()
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.MaxWait)
 	defer cancel()
-	list, err := s.parts.Checkpoints.List(ctx)
+	list, err := s.keeper.List(ctx)
 	if err != nil {
 		s.log.Warn("mirror checkpoints not listed", "error", err)
 		return nil, route.NewProblem(route.CodeUnavailable, "the archive cannot be read now; see the log").RetryAfter(time.Second)
@@ -61,14 +71,14 @@ func (s *Server) listCheckpoints(ctx context.Context, _ *struct{}) (*response[wi
 	return out, nil
 }
 
-func (s *Server) makeCheckpoint(context.Context, *struct{}) (*response[wire.CheckpointBody], error) {
-	if s.parts.Checkpoints == nil {
+func (s *checkpointRoutes) makeCheckpoint(context.Context, *struct{}) (*response[wire.CheckpointBody], error) {
+	if s.keeper == nil {
 		return nil, noArchive()
 	}
 	j, started := s.jobs.start(jobPlan{
 		kind: kindCheckpoint, subject: mirrorSubject, unit: "bytes",
 		run: func(ctx context.Context, j *job) error {
-			stored, err := s.parts.Checkpoints.Make(ctx, j.progress)
+			stored, err := s.keeper.Make(ctx, j.progress)
 			if err == nil {
 				j.change(func(any) any { return new(wire.CheckpointStatusOf(stored.Manifest)) })
 			}

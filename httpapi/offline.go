@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net/http"
@@ -9,26 +10,37 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/httpapi/route"
+	"github.com/lanternist/lanternist/projectors/asof"
 	"github.com/lanternist/lanternist/store/deadletter"
+	"github.com/lanternist/lanternist/store/mirror/copies"
 )
 
 // Offline has the parts that a command has opened while no daemon runs. The command may call only the routes of the
 // parts that are set.
 type Offline struct {
-	Letters *deadletter.Store
+	Views       *reads.Views // nil stands for no views
+	Letters     *deadletter.Store
+	AsOf        *asof.Service
+	Checkpoints *copies.Keeper
+	Archive     Archiver
 }
 
 // Serve calls use with a handler that has the daemon's routes for the parts. The handler checks no credential, so it
 // must not be given a port. When use returns, Serve ends the jobs that still run, and waits for them.
 func (o Offline) Serve(cfg route.Config, log *slog.Logger, use func(http.Handler) error) error {
 	cfg = cfg.WithDefaults()
-	jobs, views, ending := newJobs(log), &reads.Views{}, context.Background()
+	jobs, views, ending := newJobs(log), cmp.Or(o.Views, &reads.Views{}), context.Background()
 	defer jobs.stop()
 	letters := &letterRoutes{cfg: &cfg, ending: ending, jobs: jobs, letters: o.Letters, log: log, views: views}
+	changed := &viewRoutes{jobs: jobs, views: views}
 	mux := http.NewServeMux()
 	api := route.NewAPI(mux, &cfg, reads.WriteJSON)
 	for _, register := range []func(huma.API){
 		letters.registerLetters, letters.registerLetterWork,
+		changed.registerRebuild, changed.registerRollback, changed.registerProjectors,
+		(&asofRoutes{asof: o.AsOf, cfg: &cfg, jobs: jobs, log: log, views: views}).registerAsOf,
+		(&checkpointRoutes{cfg: &cfg, jobs: jobs, keeper: o.Checkpoints, log: log}).registerCheckpoints,
+		archiveRoutes{o.Archive}.register,
 	} {
 		register(api)
 	}

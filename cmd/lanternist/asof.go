@@ -11,39 +11,25 @@ import (
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/daemon"
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/daemon/kind/past"
 	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors/asof"
 )
-
-// asofAnswer is the API's status of a view that is being built as of a moment.
-type asofAnswer struct {
-	State       string             `json:"state"`
-	Unit        string             `json:"unit"`
-	Done, Total int64              //
-	Started     time.Time          `json:"started"`
-	Finished    time.Time          `json:"finished"`
-	Result      *wire.FrozenStatus `json:"result"`
-	Error       string             `json:"error"`
-}
 
 // makeAsOf builds a view as of a moment. The running daemon does it; without a daemon, this process does.
 func (c *rebuildCmd) makeAsOf(a *app, cfg *config.Config, client *remote.Client) error {
 	if c.AsOf == "" || c.Into == "" {
 		return badInput(errors.New("--as-of and --into go together: lanternist rebuild VIEW --as-of TIME|LSN --into NAME"))
 	}
-	moment, err := asof.ParseMoment(c.AsOf)
-	if err != nil {
+	if _, err := asof.ParseMoment(c.AsOf); err != nil {
 		return badInput(fmt.Errorf("--as-of: %w", err))
 	}
 	began := time.Now()
-	bar := &phases{a: a, what: c.View + " as of " + c.AsOf}
-	made, err := c.askAsOf(a.ctx, client, bar)
-	if errors.Is(err, remote.ErrNoDaemon) {
-		made, err = c.aloneAsOf(a, cfg, moment, bar)
-	}
-	bar.Finish()
+	var made *wire.FrozenStatus
+	err := a.withAPI(cfg, client, daemon.Offline.MakeAsOf, func(ctx context.Context, client *remote.Client) (err error) {
+		made, err = c.askAsOf(ctx, client, &phases{a: a, what: c.View + " as of " + c.AsOf})
+		return err
+	})
 	switch {
 	case err != nil:
 		return err
@@ -64,12 +50,13 @@ func (c *rebuildCmd) makeAsOf(a *app, cfg *config.Config, client *remote.Client)
 
 // askAsOf makes the daemon build the view, and waits for it. If this command ends early, the daemon continues.
 func (c *rebuildCmd) askAsOf(ctx context.Context, client *remote.Client, bar *phases) (*wire.FrozenStatus, error) {
+	defer bar.Finish()
 	path := "/v1/views/" + url.PathEscape(c.View) + "/asof"
-	var answer asofAnswer
+	var answer wire.AsofBody
 	if err := client.Post(ctx, path+"?"+url.Values{"at": {c.AsOf}, "into": {c.Into}}.Encode(), &answer); err != nil {
 		return nil, refusedInput(err)
 	}
-	for answer.State == "running" {
+	for answer.State == wire.JobRunning {
 		bar.Set(answer.Unit, answer.Done, answer.Total)
 		if err := poll(ctx, client, path, &answer, "the daemon goes on with it: lanternist status"); err != nil {
 			return nil, err
@@ -86,25 +73,14 @@ func refusedInput(err error) error {
 	return remote.Refusal(err, http.StatusNotFound, http.StatusConflict, http.StatusNotImplemented)
 }
 
-// aloneAsOf builds the view without a running daemon. It runs one in this process until the view is built.
-func (c *rebuildCmd) aloneAsOf(a *app, cfg *config.Config, moment asof.Moment, bar *phases) (*wire.FrozenStatus, error) {
-	if err := hasRun(a.ctx, cfg); err != nil {
-		return nil, err
-	}
-	return daemon.MakeAsOf(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), c.View, moment, c.Into,
-		func(p asof.Progress) { bar.Set(string(p.Phase), p.Done, p.Total) })
-}
-
 // drop removes a view that was built as of a moment.
 func (c *rebuildCmd) drop(a *app, cfg *config.Config, client *remote.Client) error {
 	var answer struct {
 		Dropped string `json:"dropped"`
 	}
-	err := client.Do(a.ctx, http.MethodDelete, "/v1/views/"+url.PathEscape(c.View)+"/asof", nil, &answer)
-	if errors.Is(err, remote.ErrNoDaemon) {
-		answer.Dropped = c.View
-		err = past.DropAsOf(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), c.View)
-	}
+	err := a.withAPI(cfg, client, daemon.Offline.DropAsOf, func(ctx context.Context, client *remote.Client) error {
+		return client.Do(ctx, http.MethodDelete, "/v1/views/"+url.PathEscape(c.View)+"/asof", nil, &answer)
+	})
 	switch {
 	case err != nil:
 		return refusedInput(err)

@@ -9,19 +9,14 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// generationsAnswer is the API's list of a view's generations.
-type generationsAnswer struct {
-	View  string                                   `json:"view"`
-	Sinks map[string][]projectors.GenerationStatus `json:"sinks"`
-}
-
 // list prints the generations in the sinks that the daemon knows.
 func (c *rebuildCmd) list(a *app, client *remote.Client) error {
-	var answer generationsAnswer
+	var answer wire.GenerationsBody
 	err := client.Get(a.ctx, "/v1/views/"+url.PathEscape(c.View)+"/generations", nil, &answer)
 	switch {
 	case errors.Is(err, remote.ErrNoDaemon):

@@ -8,10 +8,8 @@ import (
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/daemon"
-	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
-	"github.com/lanternist/lanternist/store/mirror/copies"
 )
 
 type mirrorCmd struct {
@@ -24,26 +22,17 @@ type mirrorCheckpointCmd struct {
 	JSON bool `help:"Print as JSON."`
 }
 
-// checkpointAnswer is the API's status of a copy that is being made.
-type checkpointAnswer struct {
-	State       string                 `json:"state"`
-	Done, Total int64                  //
-	Result      *wire.CheckpointStatus `json:"result"`
-	Error       string                 `json:"error"`
-}
-
 // Run copies the mirror. The running daemon does it; without a daemon, this process does.
 func (c *mirrorCheckpointCmd) Run(a *app) error {
 	cfg, client, err := c.connect()
 	if err != nil {
 		return err
 	}
-	bar := a.newProgress("checkpoint mirror", "bytes")
-	made, err := c.ask(a.ctx, client, bar)
-	if errors.Is(err, remote.ErrNoDaemon) {
-		made, err = c.alone(a, cfg, bar)
-	}
-	bar.Finish()
+	var made *wire.CheckpointStatus
+	err = a.withAPI(cfg, client, daemon.Offline.Checkpoints, func(ctx context.Context, client *remote.Client) (err error) {
+		made, err = c.ask(ctx, client, a.newProgress("checkpoint mirror", "bytes"))
+		return err
+	})
 	switch {
 	case err != nil:
 		return refusedInput(err)
@@ -56,12 +45,13 @@ func (c *mirrorCheckpointCmd) Run(a *app) error {
 }
 
 func (c *mirrorCheckpointCmd) ask(ctx context.Context, client *remote.Client, bar *output.Progress) (*wire.CheckpointStatus, error) {
+	defer bar.Finish()
 	const path = "/v1/mirror/checkpoints"
-	var answer checkpointAnswer
+	var answer wire.CheckpointBody
 	if err := client.Post(ctx, path, &answer); err != nil {
 		return nil, err
 	}
-	for answer.State == "running" {
+	for answer.State == wire.JobRunning {
 		bar.Set(answer.Done, answer.Total)
 		if err := poll(ctx, client, path+"/making", &answer, "the daemon goes on with it"); err != nil {
 			return nil, err
@@ -73,27 +63,9 @@ func (c *mirrorCheckpointCmd) ask(ctx context.Context, client *remote.Client, ba
 	return answer.Result, nil
 }
 
-func (c *mirrorCheckpointCmd) alone(a *app, cfg *config.Config, bar *output.Progress) (status *wire.CheckpointStatus, err error) {
-	err = daemon.WithCheckpoints(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), func(k *copies.Keeper) error {
-		stored, err := k.Make(a.ctx, bar.Set)
-		if err == nil {
-			told := wire.CheckpointStatusOf(stored.Manifest)
-			status = &told
-		}
-		return err
-	})
-	return status, err
-}
-
 type mirrorListCmd struct {
 	configFlag
 	JSON bool `help:"Print as JSON."`
-}
-
-// checkpointsAnswer is the API's list of copies.
-type checkpointsAnswer struct {
-	Checkpoints []wire.CheckpointStatus `json:"checkpoints"`
-	Damaged     []string                `json:"damaged,omitempty"`
 }
 
 // Run lists the copies. Without a running daemon, it reads the archive.
@@ -102,11 +74,10 @@ func (c *mirrorListCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	var answer checkpointsAnswer
-	err = client.Get(a.ctx, "/v1/mirror/checkpoints", nil, &answer)
-	if errors.Is(err, remote.ErrNoDaemon) {
-		answer, err = c.alone(a, cfg)
-	}
+	var answer wire.CheckpointsBody
+	err = a.withAPI(cfg, client, daemon.Offline.Checkpoints, func(ctx context.Context, client *remote.Client) error {
+		return client.Get(ctx, "/v1/mirror/checkpoints", nil, &answer)
+	})
 	switch {
 	case err != nil:
 		return refusedInput(err)
@@ -126,19 +97,4 @@ func (c *mirrorListCmd) Run(a *app) error {
 		fmt.Fprintf(a.stdout, "\n%s\n", d)
 	}
 	return err
-}
-
-func (c *mirrorListCmd) alone(a *app, cfg *config.Config) (answer checkpointsAnswer, err error) {
-	answer.Checkpoints = []wire.CheckpointStatus{}
-	err = daemon.WithCheckpoints(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), func(k *copies.Keeper) error {
-		list, err := k.List(a.ctx)
-		for _, m := range list.Manifests {
-			answer.Checkpoints = append(answer.Checkpoints, wire.CheckpointStatusOf(m))
-		}
-		for _, d := range list.Damaged {
-			answer.Damaged = append(answer.Damaged, d.Error())
-		}
-		return err
-	})
-	return answer, err
 }

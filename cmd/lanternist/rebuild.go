@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -12,14 +14,10 @@ import (
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/daemon"
-	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/httpapi/wire"
-	"github.com/lanternist/lanternist/internal/backoff"
 	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/store/control"
 )
 
 type rebuildCmd struct {
@@ -69,39 +67,54 @@ func (c *rebuildCmd) Run(a *app) error {
 	case c.Retire:
 		return c.retire(a, client)
 	}
-	things := "documents"
+	unit := "documents"
 	if c.Rollback {
-		things = "batches"
+		unit = "batches"
 	}
-	bar := a.newProgress(c.kind()+" "+c.View, things)
-	outcomes, err := c.ask(a, client, bar)
-	if err == nil && c.Rollback && !c.JSON {
-		defer c.warnOfConsumers(a, cfg, client)
-	}
-	if errors.Is(err, remote.ErrNoDaemon) {
-		outcomes, err = c.alone(a, cfg, bar)
-	}
-	bar.Finish()
+	var outcomes []rebuildOutcome
+	var warnings string
+	err = a.withAPI(cfg, client, daemon.Offline.Rebuild, func(ctx context.Context, client *remote.Client) (err error) {
+		outcomes, err = c.ask(ctx, a.stderr, client, a.newProgress(c.kind()+" "+c.View, unit))
+		if err == nil && c.Rollback && !c.JSON {
+			warnings = c.consumerWarnings(ctx, cfg, client)
+		}
+		return err
+	})
 	if err != nil {
 		return err
 	}
+	defer fmt.Fprint(a.stderr, warnings)
 	return c.print(a, outcomes)
 }
 
-// warnOfConsumers prints the consumers of the view that wait.
-func (c *rebuildCmd) warnOfConsumers(a *app, cfg *config.Config, client *remote.Client) {
-	var s wire.Status
-	if err := client.Get(a.ctx, "/v1/status", nil, &s); err != nil { // the rollback is done, and status reports this error
-		return
+// consumerWarnings returns a line for each consumer of the view that waits.
+func (c *rebuildCmd) consumerWarnings(ctx context.Context, cfg *config.Config, client *remote.Client) (text string) {
+	var answer struct{ Projectors []wire.ProjectorStatus }
+	if err := client.Get(ctx, "/v1/projectors", nil, &answer); err != nil { // the rollback is done, so the command succeeds
+		return output.Escapef("Warning: the consumers of the view were not checked: %v\n", err)
 	}
-	for _, p := range s.Projectors {
+	for _, p := range answer.Projectors {
 		if _, name, _ := strings.Cut(p.Projector, "."); p.View == "" && p.State == projectors.StateWaiting && cfg.Events.Consumers[name].View == c.View {
-			fmt.Fprint(a.stderr, output.Escapef("Warning: %s: %s; apply the earlier files of view and consumer\n", p.Projector, p.Error))
+			text += output.Escapef("Warning: %s: %s; apply the earlier files of view and consumer\n", p.Projector, p.Error)
 		}
 	}
+	return text
 }
 
-func (c *rebuildCmd) print(a *app, outcomes []daemon.RebuildOutcome) error {
+// rebuildOutcome is what a rebuild, rollback or retirement did in one sink. --json prints it.
+type rebuildOutcome struct {
+	Sink        string  `json:"sink"`
+	Documents   int64   `json:"documents"`             // composed by a rebuild
+	Batches     int64   `json:"batches,omitempty"`     // of the journal, read by a rollback
+	Generations int64   `json:"generations,omitempty"` // removed by a retirement
+	Seconds     float64 `json:"seconds"`
+	Error       string  `json:"error,omitempty"`
+
+	Refused     *projectors.MissingError `json:"refused,omitempty"`      // if that is the error
+	DeadLetters int64                    `json:"dead_letters,omitempty"` // of the generation that is live now
+}
+
+func (c *rebuildCmd) print(a *app, outcomes []rebuildOutcome) error {
 	var failed []string
 	var refusals []*projectors.MissingError
 	for _, o := range outcomes {
@@ -141,25 +154,8 @@ func (c *rebuildCmd) print(a *app, outcomes []daemon.RebuildOutcome) error {
 	return nil
 }
 
-// rebuildAnswer is the API's status of a rebuild.
-type rebuildAnswer struct {
-	State    string    `json:"state"`
-	Started  time.Time `json:"started"`
-	Finished time.Time `json:"finished"`
-	Sinks    map[string]struct {
-		Done  int64  `json:"done"`
-		Total int64  `json:"total"`
-		Step  string `json:"step"`
-		Error string `json:"error"`
-
-		Retrying    string                   `json:"retrying"`
-		Refused     *projectors.MissingError `json:"refused"`
-		DeadLetters int64                    `json:"dead_letters"`
-	} `json:"sinks"`
-}
-
-// stepsOf returns the current step of each sink.
-func stepsOf(answer rebuildAnswer) string {
+// stepsText describes the current step in each sink.
+func stepsText(answer wire.RebuildBody) string {
 	text := ""
 	for _, sink := range slices.Sorted(maps.Keys(answer.Sinks)) {
 		if step := answer.Sinks[sink].Step; step != "" {
@@ -170,15 +166,16 @@ func stepsOf(answer rebuildAnswer) string {
 }
 
 // ask starts a rebuild in the daemon and follows it. If this command ends early, the daemon continues.
-func (c *rebuildCmd) ask(a *app, client *remote.Client, bar *output.Progress) ([]daemon.RebuildOutcome, error) {
-	ctx, path, query := a.ctx, "/v1/views/"+url.PathEscape(c.View)+"/"+c.kind(), url.Values{}
+func (c *rebuildCmd) ask(ctx context.Context, stderr io.Writer, client *remote.Client, bar *output.Progress) ([]rebuildOutcome, error) {
+	defer bar.Finish()
+	path, query := "/v1/views/"+url.PathEscape(c.View)+"/"+c.kind(), url.Values{}
 	setFlag(query, "allow_missing", c.AllowMissing)
 	setFlag(query, "allow_access_change", c.AllowAccessChange)
-	var answer rebuildAnswer
-	if err := client.Post(ctx, strings.TrimSuffix(path+"?"+query.Encode(), "?"), &answer); err != nil {
+	var answer wire.RebuildBody
+	if err := client.Do(ctx, http.MethodPost, path, query, &answer); err != nil {
 		return nil, err
 	}
-	retries := retryPrinter{w: a.stderr, bar: bar}
+	retries := retryPrinter{w: stderr, bar: bar}
 	for {
 		var done, total int64
 		retrying := map[string]string{}
@@ -186,51 +183,31 @@ func (c *rebuildCmd) ask(a *app, client *remote.Client, bar *output.Progress) ([
 			retrying[c.View+"."+sink] = s.Retrying
 			done, total = done+s.Done, total+s.Total
 		}
-		bar.Describe(c.kind() + " " + c.View + stepsOf(answer))
+		bar.Describe(c.kind() + " " + c.View + stepsText(answer))
 		if c.JSON || !retries.print(retrying) { // with --json, every line of progress is JSON
 			bar.Set(done, total)
 		}
-		if answer.State != "running" {
+		if answer.State != wire.JobRunning {
 			break
 		}
-		if err := backoff.Sleep(ctx, pollEvery); err != nil {
-			return nil, fmt.Errorf("%w; the daemon goes on with the %s: lanternist status", err, c.kind())
-		}
-		if err := client.Get(ctx, path, nil, &answer); err != nil {
+		if err := poll(ctx, client, path, &answer, "the daemon goes on with the "+c.kind()+": lanternist status"); err != nil {
 			return nil, err
 		}
 	}
-	var outcomes []daemon.RebuildOutcome
+	var outcomes []rebuildOutcome
 	for _, sink := range slices.Sorted(maps.Keys(answer.Sinks)) {
 		s := answer.Sinks[sink]
-		o := daemon.RebuildOutcome{Sink: sink, Seconds: answer.Finished.Sub(answer.Started).Seconds(), Error: s.Error}
+		o := rebuildOutcome{Sink: sink, Seconds: answer.Finished.Sub(answer.Started).Seconds(), Error: s.Error}
 		o.Refused, o.DeadLetters = s.Refused, s.DeadLetters
-		o.SetDone(c.Rollback, s.Done)
+		switch {
+		case c.Rollback:
+			o.Batches = s.Done
+		case c.Retire:
+			o.Generations = s.Done
+		default:
+			o.Documents = s.Done
+		}
 		outcomes = append(outcomes, o)
 	}
 	return outcomes, nil
-}
-
-// hasRun returns an error if no daemon has ever read the source with this configuration. Otherwise the command would
-// create a replication slot that nothing reads afterwards.
-func hasRun(ctx context.Context, cfg *config.Config) error {
-	if stores.AnyExist(cfg) { // a start that failed leaves empty folders
-		report, err := capture.Examine(ctx, cfg)
-		if errors.Is(err, control.ErrLocked) {
-			return nil // the next function that opens the deployment reports it
-		}
-		if err != nil || report.Begun {
-			return err
-		}
-	}
-	return badInput(fmt.Errorf("nothing has run with %[1]s yet, so there is nothing to rebuild; start with: lanternist run --config %[1]s", cfg.File))
-}
-
-// alone runs a daemon in this process until the rebuild is done.
-func (c *rebuildCmd) alone(a *app, cfg *config.Config, bar *output.Progress) ([]daemon.RebuildOutcome, error) {
-	if err := hasRun(a.ctx, cfg); err != nil {
-		return nil, err
-	}
-	o := daemon.RebuildOptions{Rollback: c.Rollback, AllowMissing: c.AllowMissing, AllowAccessChange: c.AllowAccessChange}
-	return daemon.RebuildView(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), c.View, o, bar)
 }

@@ -19,7 +19,7 @@ func (a *app) withAPI(cfg *config.Config, client *remote.Client, serve func(daem
 	if err := do(a.ctx, client); !errors.Is(err, remote.ErrNoDaemon) {
 		return err
 	}
-	return serve(daemon.Offline{Config: cfg, Log: a.logger(config.Log{Level: "warn"}), Use: func(ctx context.Context, h http.Handler) error {
+	return serve(daemon.Offline{Config: cfg, Log: a.logger(config.Log{Level: "warn"}), Version: version, Use: func(ctx context.Context, h http.Handler) error {
 		err := do(ctx, remote.InProcess(h))
 		if unfinished, ok := errors.AsType[*unfinishedError](err); ok {
 			return unfinished.cause // the work ends with this process

@@ -11,7 +11,7 @@ import (
 
 // retire makes the daemon remove the generations that it keeps besides the live one.
 func (c *rebuildCmd) retire(a *app, client *remote.Client) error {
-	outcomes, err := c.ask(a, client, &output.Progress{})
+	outcomes, err := c.ask(a.ctx, a.stderr, client, &output.Progress{})
 	switch {
 	case errors.Is(err, remote.ErrNoDaemon):
 		return fmt.Errorf("%w; start it with: lanternist run --config %s", err, c.File)
@@ -19,9 +19,7 @@ func (c *rebuildCmd) retire(a *app, client *remote.Client) error {
 		return err
 	}
 	var failed []string
-	for i := range outcomes {
-		o := &outcomes[i]
-		o.Generations, o.Documents = o.Documents, 0
+	for _, o := range outcomes {
 		if o.Error != "" {
 			failed = append(failed, fmt.Sprintf("in %s: %s", o.Sink, o.Error))
 		} else if !c.JSON {

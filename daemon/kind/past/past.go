@@ -68,6 +68,12 @@ func Open(ctx context.Context, h *kind.Host) (*Past, error) {
 	return p, err
 }
 
+// OpenForDrop returns a service that can only remove views as of moments. It needs only the registry, the dead letters
+// and the sinks, so it also works when a declared view has the same name.
+func OpenForDrop(h *kind.Host) *asof.Service {
+	return asof.New(asofConfig(h), asof.Parts{Control: h.Control, Schemas: h.Registry, Letters: h.Letters, Stores: frozenStores(&h.Sinks)}, h.Logger)
+}
+
 // Source returns the clock of the source. All callers share its limit of connections.
 func (p *Past) Source() asof.Source { return p.source }
 
