@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/capture"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
+	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/daemon/kind/past"
 	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/httpapi"
@@ -54,6 +55,27 @@ func (o Offline) DiscardLetters(ctx context.Context) error {
 			return err
 		}
 		return o.serve(ctx, httpapi.Offline{Letters: s.Letters})
+	})
+}
+
+// ReadEvents serves the events in journal and archive.
+func (o Offline) ReadEvents(ctx context.Context) error {
+	return stores.With(ctx, o.Config, stores.Archive, func(s *stores.Stores) error {
+		source, err := capture.StoredSource(ctx, s.Control)
+		if err != nil {
+			return err
+		}
+		parts := httpapi.Offline{Journal: s.Journal}
+		if parts.Translator, err = events.NewTranslator(ctx, o.Config, source, s, s.Registry.Tables); err != nil {
+			return err
+		}
+		if parts.Consumers, err = LoadConsumers(o.Config); err != nil {
+			return err
+		}
+		if parts.Catalog, err = newStoredCatalog(ctx, o.Config, s); err != nil {
+			return err
+		}
+		return o.serve(ctx, parts)
 	})
 }
 

@@ -35,7 +35,7 @@ func (a *schemaAPI) TableSchemas() []wire.TableSchema {
 		if !ok || isLedger(s) {
 			continue
 		}
-		t := SchemaOf(a.stores.Registry, s)
+		t := describeTable(a.stores.Registry, s)
 		t.Gone, t.Problem = now == nil, known.problems[s.QualifiedName()]
 		for _, version := range a.stores.Registry.Versions(s.OID) {
 			t.Personal = append(t.Personal, a.stores.Sealing.Rules.Columns(version, a.stores.Registry)...)
@@ -69,8 +69,8 @@ func (a *schemaAPI) EventTypes() ([]listing.Entry, error) {
 	return listing.Join(listing.Declared(a.rules.Contracts()), derived, ofViews, listing.BuiltIn()), errors.Join(err, viewErr)
 }
 
-// SchemaOf returns a table with all of its versions.
-func SchemaOf(registry *schemas.Registry, s *row.Schema) wire.TableSchema {
+// describeTable returns a table with all of its versions.
+func describeTable(registry *schemas.Registry, s *row.Schema) wire.TableSchema {
 	t := wire.TableSchema{Table: s.QualifiedName(), OID: s.OID, Version: s.Version, Columns: len(s.Columns), Versions: []wire.SchemaVersion{}}
 	var before *row.Schema
 	for _, def := range registry.Distinct(s.OID) {

@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/delivery/stream"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi/access"
 	"github.com/lanternist/lanternist/httpapi/reads"
 	"github.com/lanternist/lanternist/httpapi/route"
 	"github.com/lanternist/lanternist/store/deadletter"
@@ -36,7 +37,7 @@ type eventRoutes struct {
 	log          *slog.Logger
 	names        eventNames
 	reads        *reads.Service
-	schemas      Schemas
+	schemas      Catalog
 	translator   *envelopes.Translator
 	views        *reads.Views
 }
@@ -154,7 +155,11 @@ func (s *eventRoutes) listEvents(ctx context.Context, in *eventsInput) (*eventsO
 	if feed.Unfit() != nil && len(events) == 0 {
 		const waits = "the next event waits, because an event rule or an outbox no longer fits its table; see: lanternist status"
 		if in.To != "" { // after an empty page, the client would ask again at once
-			return nil, route.NewProblem(route.CodeUnavailable, waits).RetryAfter(time.Second)
+			p := route.NewProblem(route.CodeUnavailable, waits).RetryAfter(time.Second)
+			if s.cfg.Allows(ctx, access.Inspect) { // without a daemon, there is no status that has the reason
+				p.Detail += "; the reason: " + feed.Unfit().Error()
+			}
+			return nil, p
 		}
 		feed.notes = append(feed.notes, waits)
 	}

@@ -17,15 +17,20 @@ type schemaRoutes struct {
 	schemas Schemas
 }
 
-// Schemas is what the API needs of a daemon whose tables may change under it.
-type Schemas interface {
+// Catalog lists the tables and the event types.
+type Catalog interface {
 	// TableSchemas returns the captured tables, ordered by name.
 	TableSchemas() []wire.TableSchema
+	// EventTypes returns all event types, declared ones and those of the captured tables, ordered by name.
+	EventTypes() ([]listing.Entry, error)
+}
+
+// Schemas is what the API needs of a daemon whose tables may change under it.
+type Schemas interface {
+	Catalog
 	// Acknowledge resumes the views of a table with its newest definition. It returns the projectors that were paused.
 	// The error names the views that cannot be resumed, with the reasons.
 	Acknowledge(ctx context.Context, table string) ([]string, error)
-	// EventTypes returns all event types, declared ones and those of the captured tables, ordered by name.
-	EventTypes() ([]listing.Entry, error)
 }
 
 type schemasOutput struct {

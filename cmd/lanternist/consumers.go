@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/daemon"
 	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/delivery/consumers"
 	"github.com/lanternist/lanternist/internal/output"
 )
@@ -19,19 +19,6 @@ type schemasUsageCmd struct {
 	configFlag
 	Type string `arg:"" optional:"" help:"Only those of this event type."`
 	JSON bool   `help:"Print as JSON."`
-}
-
-// storedConsumers returns the configured consumers, without a daemon.
-func storedConsumers(cfg *config.Config) (*consumers.Set, error) {
-	registry, err := events.LoadContracts(cfg)
-	if err != nil {
-		return nil, badInput(err)
-	}
-	set, err := events.NewConsumers(cfg, registry)
-	if err != nil {
-		return nil, badInput(err)
-	}
-	return set, nil
 }
 
 // Run prints which consumer reads which version of an event type. Without a running daemon, it uses the configuration.
@@ -86,7 +73,7 @@ func consumersUsage(ctx context.Context, cfg *config.Config, client *remote.Clie
 	if !errors.Is(err, remote.ErrNoDaemon) {
 		return answer.Consumers, err
 	}
-	set, err := storedConsumers(cfg)
+	set, err := daemon.LoadConsumers(cfg)
 	if err != nil {
 		return nil, err
 	}

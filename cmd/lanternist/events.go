@@ -2,7 +2,6 @@ package main
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,10 +11,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
-	"github.com/lanternist/lanternist/daemon/capture"
-	"github.com/lanternist/lanternist/daemon/config"
-	"github.com/lanternist/lanternist/daemon/kind/events"
-	"github.com/lanternist/lanternist/daemon/stores"
+	"github.com/lanternist/lanternist/daemon"
 	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/delivery/stream"
 	"github.com/lanternist/lanternist/event"
@@ -42,10 +38,6 @@ type eventsFilter struct {
 	Consumer      string   `help:"Only the events of this configured consumer, in its versions." placeholder:"NAME"`
 }
 
-func (f *eventsFilter) filter() envelopes.Filter {
-	return envelopes.Filter{Tables: f.Table, Types: f.Type, Subject: f.Subject, Key: f.Key, CorrelationID: f.CorrelationID}
-}
-
 // query returns the filter as parameters of the API.
 func (f *eventsFilter) query() url.Values {
 	query := url.Values{"limit": {"1000"}, "table": f.Table, "type": f.Type}
@@ -58,7 +50,7 @@ func (f *eventsFilter) query() url.Values {
 
 // validate returns an error if the filter is invalid.
 func (f *eventsFilter) validate() error {
-	filter := f.filter()
+	filter := envelopes.Filter{Tables: f.Table, Types: f.Type, Subject: f.Subject, Key: f.Key, CorrelationID: f.CorrelationID}
 	return filter.Validate()
 }
 
@@ -138,15 +130,17 @@ func (c *eventsExportCmd) Run(a *app) error {
 		return err
 	}
 	out := bufio.NewWriterSize(a.stdout, 64<<10)
-	err = c.ask(a, client, r, out)
-	if errors.Is(err, remote.ErrNoDaemon) && !c.Audit {
-		err = c.stored(a, cfg, r, out)
+	export := func(ctx context.Context, client *remote.Client) error { return c.ask(ctx, client, r, out, a.stderr) }
+	if c.Audit {
+		err = export(a.ctx, client)
+	} else {
+		err = a.withAPI(cfg, client, daemon.Offline.ReadEvents, export)
 	}
 	return errors.Join(remote.Refusal(err), out.Flush())
 }
 
 // ask prints the events that the API returns, up to the end that the journal had at the first request.
-func (c *eventsExportCmd) ask(a *app, client *remote.Client, r stream.Range, out io.Writer) error {
+func (c *eventsExportCmd) ask(ctx context.Context, client *remote.Client, r stream.Range, out, notes io.Writer) error {
 	query := c.query()
 	setFrom(query, c.From)
 	query.Set("to", r.To.String())
@@ -155,11 +149,11 @@ func (c *eventsExportCmd) ask(a *app, client *remote.Client, r stream.Range, out
 	}
 	for first := true; ; first = false {
 		var page eventsAnswer
-		if err := client.Get(a.ctx, "/v1/events", query, &page); err != nil {
+		if err := client.Get(ctx, "/v1/events", query, &page); err != nil {
 			return err
 		}
 		if first {
-			page.printNotes(a.stderr)
+			page.printNotes(notes)
 		}
 		for _, raw := range page.Events {
 			if _, err := fmt.Fprintf(out, "%s\n", raw); err != nil {
@@ -185,83 +179,6 @@ func setFrom(query url.Values, from string) {
 	if from != "" && from != stream.Beginning().String() {
 		query.Set("from", from)
 	}
-}
-
-// stored prints the events in journal and archive while no daemon is running.
-func (c *eventsExportCmd) stored(a *app, cfg *config.Config, r stream.Range, out io.Writer) error {
-	ctx := a.ctx
-	return stores.With(ctx, cfg, stores.Archive, func(s *stores.Stores) error {
-		source, err := capture.StoredSource(ctx, s.Control)
-		if err != nil {
-			return err
-		}
-		span, err := stream.Resolve(ctx, s.Journal, r)
-		if err != nil {
-			return err
-		}
-		if o, err := event.ParseOffset(c.From); err == nil && o > 0 {
-			span.After = max(span.After, o-1) // the event, not its whole transaction
-		}
-		types, err := events.LoadContracts(cfg)
-		if err != nil {
-			return err
-		}
-		translator, err := events.NewTranslator(ctx, cfg, source, s, s.Registry.Tables)
-		if err != nil {
-			return err
-		}
-		write := func(dst []byte, e *event.Envelope) []byte { return append(e.AppendJSON(dst), '\n') }
-		var wants func(string) bool
-		if c.Consumer != "" {
-			if write, wants, err = c.consumer(cfg, translator); err != nil {
-				return err
-			}
-		}
-		reader := envelopes.NewReader(translator, s.Journal, span, c.filter())
-		reader.PassOverNothing(wants)
-		var line []byte
-		for found := false; ; {
-			envelopes, err := reader.Read(ctx, stream.Bounds{Events: 1000, Bytes: 4 << 20, Batches: 64})
-			found = found || len(envelopes) > 0
-			if errors.Is(err, io.EOF) {
-				if !found {
-					return events.CheckFilterNames(ctx, s, translator, types, c.filter(), a.stderr)
-				}
-				return nil
-			}
-			if err == nil && len(envelopes) == 0 {
-				err = cmp.Or(reader.Unfit(), context.Cause(ctx))
-			}
-			if err != nil {
-				return err
-			}
-			for i := range envelopes {
-				line = write(line[:0], &envelopes[i])
-				if _, err := out.Write(line); err != nil {
-					return err
-				}
-			}
-		}
-	})
-}
-
-// consumer returns a function that appends an event as the consumer receives it. It appends nothing if the consumer
-// does not read the event.
-func (f *eventsFilter) consumer(cfg *config.Config, t *envelopes.Translator) (write func(dst []byte, e *event.Envelope) []byte, wants func(string) bool, err error) {
-	all, err := storedConsumers(cfg)
-	if err != nil {
-		return nil, nil, err
-	}
-	consumer, err := all.Get(f.Consumer)
-	if err != nil {
-		return nil, nil, badInput(err)
-	}
-	return func(dst []byte, e *event.Envelope) []byte {
-		if !t.Gives(e, consumer.Wants) {
-			return dst
-		}
-		return append(consumer.Append(dst, *e), '\n')
-	}, consumer.Wants, nil
 }
 
 // Run follows the journal of the running daemon.

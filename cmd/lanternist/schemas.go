@@ -10,17 +10,12 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lanternist/lanternist/cdc/ingest"
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
 	"github.com/lanternist/lanternist/daemon"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind/events"
-	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/output"
-	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/internal/tablename"
-	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/schemas/listing"
 )
 
@@ -215,34 +210,6 @@ func tableSchemas(ctx context.Context, flag *configFlag) ([]wire.TableSchema, er
 	if !errors.Is(err, remote.ErrNoDaemon) {
 		return answer.Tables, err
 	}
-	return storedSchemas(ctx, cfg)
-}
-
-// storedSchemas reads the tables from the control store, as the last daemon left them.
-func storedSchemas(ctx context.Context, cfg *config.Config) (tables []wire.TableSchema, err error) {
-	tables = []wire.TableSchema{}
-	err = withCaptured(ctx, cfg, func(registry *schemas.Registry, captured []*row.Schema) error {
-		for _, s := range captured {
-			tables = append(tables, daemon.SchemaOf(registry, s))
-		}
-		return nil
-	})
-	return tables, err
-}
-
-// withCaptured calls use with the stored registry and the captured tables. It does not call it if nothing has run yet.
-func withCaptured(ctx context.Context, cfg *config.Config, use func(*schemas.Registry, []*row.Schema) error) error {
-	if !stores.Exist(cfg) {
-		return nil
-	}
-	return stores.With(ctx, cfg, stores.Registry, func(s *stores.Stores) error {
-		since, err := ingest.CapturedSince(ctx, s.Control)
-		if err != nil {
-			return err
-		}
-		return use(s.Registry, slices.DeleteFunc(s.Registry.Tables(), func(t *row.Schema) bool {
-			_, captured := since[t.OID]
-			return !captured || tablename.IsLedger(t.Name)
-		}))
-	})
+	catalog, err := daemon.ReadCatalog(ctx, cfg)
+	return catalog.TableSchemas(), err
 }

@@ -8,11 +8,10 @@ import (
 	"strconv"
 
 	"github.com/lanternist/lanternist/cmd/lanternist/remote"
+	"github.com/lanternist/lanternist/daemon"
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind/events"
 	"github.com/lanternist/lanternist/internal/output"
-	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/schemas/listing"
 	"github.com/lanternist/lanternist/views"
@@ -33,20 +32,22 @@ func eventTypes(ctx context.Context, cfg *config.Config) ([]listing.Entry, error
 		Types []listing.Entry `json:"types"`
 	}
 	if err = client.Get(ctx, "/v1/event-types", nil, &answer); errors.Is(err, remote.ErrNoDaemon) {
-		err = withCaptured(ctx, cfg, func(registry *schemas.Registry, captured []*row.Schema) (err error) {
-			answer.Types, err = events.DerivedTypes(cfg, registry, captured)
-			return err
-		})
-		if err == nil {
-			answer.Types, err = appendDocumentTypes(ctx, cfg, answer.Types)
-		}
+		answer.Types, err = storedTypes(ctx, cfg)
 	}
 	derived := slices.DeleteFunc(answer.Types, func(e listing.Entry) bool { return e.Table == "" && e.View == "" })
 	return listing.Join(listing.Declared(declared), derived, listing.BuiltIn()), err
 }
 
-// appendDocumentTypes adds the event types of the views that consumers name. Only if there are any, it needs the source.
-func appendDocumentTypes(ctx context.Context, cfg *config.Config, types []listing.Entry) ([]listing.Entry, error) {
+// storedTypes returns the event types without a daemon. It needs the source only if consumers name views.
+func storedTypes(ctx context.Context, cfg *config.Config) ([]listing.Entry, error) {
+	catalog, err := daemon.ReadCatalog(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+	types, err := catalog.EventTypes()
+	if err != nil {
+		return nil, err
+	}
 	var defs []*views.Definition
 	for _, name := range events.ConsumedViews(cfg) {
 		def, err := definitionNamed(cfg, name)
