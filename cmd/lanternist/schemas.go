@@ -211,5 +211,8 @@ func tableSchemas(ctx context.Context, flag *configFlag) ([]wire.TableSchema, er
 		return answer.Tables, err
 	}
 	catalog, err := daemon.ReadCatalog(ctx, cfg)
-	return catalog.TableSchemas(), err
+	if err != nil {
+		return nil, err
+	}
+	return catalog.TablesWithFolds()
 }
