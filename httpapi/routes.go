@@ -26,7 +26,9 @@ func (s *Server) routes(parts *Parts) (http.Handler, error) {
 		letters: s.letters, log: s.log, schemas: parts.Schemas, translator: parts.Translator, views: s.views, reads: s.reads,
 	}
 	streams := &eventStoreRoutes{cfg: s.cfg, reads: s.reads, log: s.log, store: parts.EventStore, translator: parts.Translator, views: s.views}
-	letters := &letterRoutes{cfg: s.cfg, ending: s.ending, jobs: s.jobs, letters: s.letters, log: s.log, started: s.started, views: s.views}
+	letters := &letterRoutes{
+		cfg: s.cfg, ending: s.ending, jobs: s.jobs, letters: s.letters, log: s.log, started: s.started, views: s.views, checkNames: s.checkRunning,
+	}
 	schemas := &schemaRoutes{cfg: s.cfg, schemas: parts.Schemas}
 	designs := &designRoutes{
 		designer: parts.Designer, log: s.log, mirror: s.mirror, personal: s.personal, isSecret: s.isSecret, previews: make(chan struct{}, maxPreviews), timeout: previewTimeout,
@@ -36,13 +38,13 @@ func (s *Server) routes(parts *Parts) (http.Handler, error) {
 		changed.registerRebuild, changed.registerProjectors, events.registerReplay, changed.registerVerify, changed.registerRollback, changed.registerRetire,
 		(&asofRoutes{asof: parts.AsOf, cfg: s.cfg, jobs: s.jobs, log: s.log, views: s.views}).registerAsOf,
 		designs.register,
-		s.registerCheckpoints,
+		(&checkpointRoutes{cfg: s.cfg, jobs: s.jobs, keeper: parts.Checkpoints, log: s.log}).registerCheckpoints,
 		s.changes.registerApply,
 		events.registerEvents, streams.registerEventStore, events.registerEventStream, events.registerEventWait, events.registerEventChain,
 		s.registerConsumers, (&existingRoutes{log: s.log, objects: s.objects}).register,
 		letters.registerLetters, letters.registerLetterGroups, letters.registerLetterWork, letters.registerLetterChanges,
 		schemas.registerSchemas, schemas.registerEventTypes,
-		s.registerArchive, outageRoutes{s.parts.Outages}.register,
+		archiveRoutes{parts.Archive}.register, outageRoutes{s.parts.Outages}.register,
 		(&erasureRoutes{erasures: parts.Erasures, jobs: s.jobs}).registerErasures,
 		s.registerStatus, s.live.register, s.registerJobs, s.registerHealth, clusterRoutes{s.node}.register,
 	} {
