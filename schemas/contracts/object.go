@@ -38,7 +38,7 @@ func readObject(data json.RawMessage) (object, error) {
 		if err != nil {
 			return nil, err
 		}
-		o = o.set(name, json.RawMessage(value.Clone()))
+		o = o.set(name, value.Clone())
 	}
 	return o, nil
 }

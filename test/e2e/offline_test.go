@@ -12,7 +12,7 @@ import (
 // Commands that read print the same bytes with and without a daemon. Those that change something differ only in counts,
 // positions and times.
 func TestCommandsPrintTheSameWithoutADaemon(t *testing.T) {
-	testplan.Subject(t, "commands")
+	testplan.Subject(t, "tools/commands")
 	t.Parallel()
 	s := installShares(t)
 	s.write("lanternist.yaml", []byte(s.configuration()+withArchive))
