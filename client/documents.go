@@ -77,7 +77,7 @@ func fromMirror(header http.Header) bool { return header.Get("Lanternist-Read-Fr
 
 // Get reads a document by id. It returns ErrNotFound if the view has no document with this id.
 func (c *Client) Get(ctx context.Context, view, id string, options ...Option) (*Read, error) {
-	r, query := &Read{Document: Document{ID: id}}, queryOf(options)
+	r, query := &Read{ID: id}, queryOf(options)
 	header, err := c.call(ctx, http.MethodGet, docpath.Of(view, id, query), query, nil, &r.Body)
 	if err != nil {
 		return nil, err

@@ -20,8 +20,8 @@ func TestSearchOfShop(t *testing.T) {
 	want := &Result{
 		Total: 2, Matched: "hybrid", Corrected: "red sofa", RankingCut: true, Pending: 3, Notes: []string{"n"},
 		Documents: []Hit{
-			{Document: Document{ID: "1"}, Distance: new(0.0), Highlight: map[string][]string{"name": {"<em>Sofa</em>"}}},
-			{Document: Document{ID: "2"}},
+			{ID: "1", Distance: new(0.0), Highlight: map[string][]string{"name": {"<em>Sofa</em>"}}},
+			{ID: "2"},
 		},
 		Stats:  []Stats{{Field: "price", Count: 2, Min: new(1.0), Max: new(4.0), Sum: new(5.0), Avg: new(2.5)}, {Field: "weight", Sum: new(0.0)}},
 		Ranges: []Ranges{{"price", []Range{{"", "50", 1}, {"50", "", 1}}}},

@@ -165,7 +165,7 @@ func (c *compiler) missingViews(found []deployedView, accepted map[string]accept
 			continue
 		}
 		earlier := follow.Accepted(shared.Acceptance(was), nil, c.stores.Registry)
-		v := deployedView{name: left.View, fit: fit{accepted: was}, origin: origin{atStart: earlier, missing: true}}
+		v := deployedView{name: left.View, accepted: was, atStart: earlier, missing: true}
 		if earlier != nil && c.checkStandIn(earlier, earlier.Declared()) == nil {
 			v.wanted, v.startNames = earlier, follow.PrecedentOf(earlier, config.HealingOf(c.cfg).Follows, c.stores.Registry).Names
 		}
@@ -180,7 +180,7 @@ func (c *compiler) missingViews(found []deployedView, accepted map[string]accept
 func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog []*row.Schema, isPrepared bool) (v deployedView, err error) {
 	earlier := follow.Accepted(shared.Acceptance(was), def, c.stores.Registry)
 	p := follow.PrecedentOf(earlier, config.HealingOf(c.cfg).Follows, c.stores.Registry)
-	v = deployedView{name: def.Name, fit: fit{accepted: was}, origin: origin{atStart: earlier, startNames: p.Names}}
+	v = deployedView{name: def.Name, accepted: was, atStart: earlier, startNames: p.Names}
 	if earlier != nil && was.Rejected.Source == def.Source() && c.checkStandIn(earlier, def) == nil {
 		v.wanted, v.rejected = earlier, was.Rejected
 		return v, nil

@@ -35,9 +35,9 @@ func (r *reconciler) apply(ctx context.Context, t *target, o plan.Options, progr
 	if err := r.openTarget(ctx, t, progress); err != nil {
 		return err
 	}
-	err := progress.await(ctx, schedule.Request{Step: schedule.Step{Name: "set target", Locks: []string{lockViews}, Run: func(ctx context.Context) error {
+	err := progress.await(ctx, schedule.Request{Name: "set target", Locks: []string{lockViews}, Run: func(ctx context.Context) error {
 		return r.setTarget(ctx, t, o)
-	}}})
+	}})
 	if err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func (r *reconciler) apply(ctx context.Context, t *target, o plan.Options, progr
 // openTarget opens the sinks of a target, and captures its tables.
 func (r *reconciler) openTarget(ctx context.Context, t *target, progress *applyProgress) error {
 	progress.set(kindTable, plan.Add, wire.StepRunning, "")
-	err := progress.await(ctx, schedule.Request{Step: schedule.Step{Name: "capture tables", Locks: []string{lockTables}, Run: func(ctx context.Context) error {
+	err := progress.await(ctx, schedule.Request{Name: "capture tables", Locks: []string{lockTables}, Run: func(ctx context.Context) error {
 		if err := r.runners.recordRules(ctx, false); err != nil {
 			return err
 		}
@@ -59,7 +59,7 @@ func (r *reconciler) openTarget(ctx context.Context, t *target, progress *applyP
 			return err
 		}
 		return r.captureTables(ctx, t)
-	}}})
+	}})
 	if err != nil {
 		progress.set(kindTable, plan.Add, wire.StepFailed, err.Error())
 	}
@@ -145,7 +145,7 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, o plan.Options) e
 // awaitTarget waits until no step is due, the new tables are loaded, and the new projectors have documents. It returns
 // the errors of the steps and projectors that have failed. It keeps waiting for a step that is only blocked.
 func (r *reconciler) awaitTarget(ctx context.Context, progress *applyProgress) error {
-	idle := schedule.Request{Step: schedule.Step{Name: "await target", Run: func(context.Context) error { return nil }}, WhenIdle: true}
+	idle := schedule.Request{Name: "await target", Run: func(context.Context) error { return nil }, WhenIdle: true}
 	tick := time.NewTicker(progress.every)
 	defer tick.Stop()
 	// The end of a first build can make more steps due, so the last wait begins after it.
@@ -182,10 +182,10 @@ func (r *reconciler) awaitTarget(ctx context.Context, progress *applyProgress) e
 func (r *reconciler) finishApply(ctx context.Context, progress *applyProgress) error {
 	progress.set(kindTable, plan.Remove, wire.StepRunning, "")
 	note := ""
-	err := progress.await(ctx, schedule.Request{Step: schedule.Step{Name: "finish apply", Locks: []string{lockTables}, Run: func(ctx context.Context) (err error) {
+	err := progress.await(ctx, schedule.Request{Name: "finish apply", Locks: []string{lockTables}, Run: func(ctx context.Context) (err error) {
 		note, err = r.release(ctx)
 		return errors.Join(err, r.recorder.record(ctx))
-	}}})
+	}})
 	if err != nil {
 		progress.set(kindTable, plan.Remove, wire.StepFailed, err.Error())
 		return err

@@ -99,7 +99,7 @@ func (m *consumerModel) publish() int {
 	content := fmt.Appendf(nil, `{"event_id":"%d","type":"job.added","subject":"jobs","data":{}}`, n)
 	_, err := m.journal.Append(m.t.Context(), []journal.Part{{
 		Complete: true, Events: []event.Event{{Op: event.Message, Prefix: envelopes.MessagePrefix, Content: content}},
-		Transaction: event.Transaction{XID: uint32(n), CommitLSN: pglogrepl.LSN(2000 + n*100), EndLSN: pglogrepl.LSN(2050 + n*100)},
+		XID: uint32(n), CommitLSN: pglogrepl.LSN(2000 + n*100), EndLSN: pglogrepl.LSN(2050 + n*100),
 	}})
 	m.check(err)
 	m.check(ingest.CatchUp(m.t.Context(), m.journal, m.mirror))

@@ -358,7 +358,7 @@ func TestViewMovesToAnotherSink(t *testing.T) {
 		applied <- err
 	}()
 	<-reached
-	m.check(<-p.steps.Submit(schedule.Request{Step: schedule.Step{Name: "idle", Run: func(context.Context) error { return nil }}, WhenIdle: true}))
+	m.check(<-p.steps.Submit(schedule.Request{Name: "idle", Run: func(context.Context) error { return nil }, WhenIdle: true}))
 	m.check(p.readersSee(in(sinks.Cache)))
 	release()
 	m.check(<-applied)
@@ -405,9 +405,9 @@ func TestChangeAfterTheMarkNeedsAnAcknowledgement(t *testing.T) {
 	marked := p.state.get().view("one")
 	m.swapColumns("a")
 	p.pauses.onDefinition(m.source.tables["a"])
-	m.check(<-p.steps.Submit(schedule.Request{Step: schedule.Step{Name: "compile", Locks: []string{lockViews}, Run: func(ctx context.Context) error {
+	m.check(<-p.steps.Submit(schedule.Request{Name: "compile", Locks: []string{lockViews}, Run: func(ctx context.Context) error {
 		return p.compileAgain(ctx, []deployedView{marked}, false)
-	}}}))
+	}}))
 	if !p.state.get().view("one").wanted.Same(marked.wanted) {
 		t.Error("the view is built from the other column, and no person has asked for that")
 	}
@@ -428,9 +428,9 @@ func TestGuessedDefinitionIsNotCompiled(t *testing.T) {
 		c.Number, c.Likely = 0, c.Number
 	}
 	p.pauses.onDefinition(&guessed)
-	m.check(<-p.steps.Submit(schedule.Request{Step: schedule.Step{Name: "compile", Locks: []string{lockViews}, Run: func(ctx context.Context) error {
+	m.check(<-p.steps.Submit(schedule.Request{Name: "compile", Locks: []string{lockViews}, Run: func(ctx context.Context) error {
 		return p.compileAgain(ctx, []deployedView{marked}, false)
-	}}}))
+	}}))
 	if !p.state.get().view("one").wanted.Same(marked.wanted) {
 		t.Error("the view is built from a definition that the table no longer has")
 	}

@@ -156,14 +156,12 @@ func (rs *runners) changeGenerations(caller context.Context, p *runner, verb str
 	}
 	err := <-rs.steps.Submit(schedule.Request{
 		Refusal: fmt.Errorf("%s: %w", name, projectors.ErrRebuilding),
-		Step: schedule.Step{
-			Name: name, Locks: []string{generationsLock(p.Name())},
-			Obsolete: func() bool { return p.removed.Load() || caller.Err() != nil || lostTable() },
-			Run: func(ctx context.Context) error {
-				ctx, cancel := withValuesOf(caller, ctx)
-				defer cancel()
-				return run(ctx, progress)
-			},
+		Name:    name, Locks: []string{generationsLock(p.Name())},
+		Obsolete: func() bool { return p.removed.Load() || caller.Err() != nil || lostTable() },
+		Run: func(ctx context.Context) error {
+			ctx, cancel := withValuesOf(caller, ctx)
+			defer cancel()
+			return run(ctx, progress)
 		},
 	})
 	if errors.Is(err, schedule.ErrObsolete) && caller.Err() != nil {

@@ -19,9 +19,7 @@ func tableWarningKind() kindEntry {
 		open: func(_ context.Context, h *host) (kind.Service, error) {
 			return kind.Service{Tasks: []func(context.Context){h.logTableWarnings}}, nil
 		},
-		Kind: kind.Kind{
-			Adopt: func(running, next *config.Config) { running.Source.ReviewedColumns = next.Source.ReviewedColumns },
-		},
+		Adopt: func(running, next *config.Config) { running.Source.ReviewedColumns = next.Source.ReviewedColumns },
 	}
 }
 

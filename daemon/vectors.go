@@ -31,10 +31,8 @@ func vectorKind() kindEntry {
 			}
 			return kind.Service{Jobs: []func(context.Context) error{tidy}}, nil
 		},
-		Kind: kind.Kind{
-			Check: probeEmbedders,
-			Adopt: func(running, next *config.Config) { running.Embedders = next.Embedders },
-		},
+		Check: probeEmbedders,
+		Adopt: func(running, next *config.Config) { running.Embedders = next.Embedders },
 	}
 }
 

@@ -21,10 +21,9 @@ type LetterFilter struct {
 }
 
 func (f *LetterFilter) filter() letterSelection {
-	return letterSelection{group: f.Group, Filter: deadletter.Filter{
+	return letterSelection{group: f.Group,
 		Projector: f.Projector, View: f.View, DocumentID: f.Document, Class: f.Class, Reason: f.Reason, Since: f.Since, Until: f.Until,
-		WithSent: true,
-	}}
+		WithSent: true}
 }
 
 // checkOwner refuses a view or a projector that does not exist, unless dead letters of it remain.

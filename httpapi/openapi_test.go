@@ -74,7 +74,7 @@ func TestSharedAnswersAreDescribed(t *testing.T) {
 type heldLocks struct{ Locks }
 
 func (heldLocks) Take(_ context.Context, subject, _ string, _ time.Duration, _ string) (inspect.Lock, error) {
-	return inspect.Lock{}, &inspect.HeldError{Lock: inspect.Lock{Subject: subject, Owner: "bo", Reason: "edits", Fence: 7, ExpiresAt: time.Now()}}
+	return inspect.Lock{}, &inspect.HeldError{Subject: subject, Owner: "bo", Reason: "edits", Fence: 7, ExpiresAt: time.Now()}
 }
 
 func TestLockConflictIsDescribed(t *testing.T) {

@@ -130,7 +130,7 @@ func TestComposeWaitsForTheJournalOfTheStart(t *testing.T) {
 	_ = stop() // the cause is the stop
 
 	// The journal has a transaction that the mirror has lost in a crash.
-	part := journal.Part{Transaction: event.Transaction{XID: 9, CommitLSN: end + 8, EndLSN: end + 16, CommitTime: time.Now()}, Complete: true}
+	part := journal.Part{XID: 9, CommitLSN: end + 8, EndLSN: end + 16, CommitTime: time.Now(), Complete: true}
 	parts := []journal.Part{part}
 	parts[0].Events = []event.Event{{Transaction: &parts[0].Transaction, Op: event.Update, Schema: orders, After: textRow("1", "1", "paid")}}
 	batch := s.mirror.Begin()

@@ -38,7 +38,7 @@ type generationSet struct {
 
 // newGenerationSet returns the set of a view whose sink was not asked yet.
 func newGenerationSet(p *projector, d Definition) *generationSet {
-	gs := &generationSet{definitions: definitions{projector: p}, leftovers: make(chan struct{}, 1)}
+	gs := &generationSet{projector: p, leftovers: make(chan struct{}, 1)}
 	p.useTerm(d.Store)
 	def := define(d)
 	gs.wanted.Store(def)

@@ -26,7 +26,7 @@ type supervisor struct {
 
 // supervise runs the phases until the runner stops, and returns the reason. first may be the zero request.
 func supervise(ctx context.Context, gs *generationSet, first switchRequest) (err error) {
-	s := &supervisor{life: life{phase: phaseStopped}, set: gs, waits: backoff.New(gs.cfg.Backoff)}
+	s := &supervisor{phase: phaseStopped, set: gs, waits: backoff.New(gs.cfg.Backoff)}
 	defer s.publish(stage{})
 	if first.asked() {
 		err = s.apply(first.input(), errAsked{first})

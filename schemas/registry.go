@@ -231,11 +231,11 @@ func (r *Registry) setLatest(ctx context.Context, next *definitions, s *row.Sche
 // versionOf returns the version for a new definition: that of a definition with the same columns, else the next.
 func versionOf(versions []*row.Schema, s *row.Schema) int {
 	highest := 0
-	for i := len(versions) - 1; i >= 0; i-- {
-		if sameColumns(versions[i].Columns, s.Columns) {
-			return versions[i].Version
+	for _, version := range slices.Backward(versions) {
+		if sameColumns(version.Columns, s.Columns) {
+			return version.Version
 		}
-		highest = max(highest, versions[i].Version)
+		highest = max(highest, version.Version)
 	}
 	return highest + 1
 }

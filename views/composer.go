@@ -66,7 +66,7 @@ type Composer struct {
 
 // Composer returns a new composer for the view, with DefaultMaxDocument as its limit.
 func (v *View) Composer() *Composer {
-	c := &Composer{settings: settings{ctx: context.Background(), view: v, max: DefaultMaxDocument}}
+	c := &Composer{ctx: context.Background(), view: v, max: DefaultMaxDocument}
 	c.visit = c.onRow
 	return c
 }

@@ -22,7 +22,7 @@ func ParseStoredFile(file, text string) ([]*Definition, error) {
 }
 
 func parse(file string, data []byte, stored bool) ([]*Definition, error) {
-	p := &parser{Walker: yamlfile.Walker{File: file, Stored: stored, UnknownKey: unknownKey}}
+	p := &parser{File: file, Stored: stored, UnknownKey: unknownKey}
 	var defs []*Definition
 	roots := p.Documents(data)
 	misread := len(p.Problems) > 0

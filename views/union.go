@@ -3,6 +3,7 @@ package views
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
@@ -120,7 +121,7 @@ func (u *union) key(id string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("branch %s: %w", b.name, err)
 	}
-	return append(b.prefix[:len(b.prefix):len(b.prefix)], key...), nil
+	return append(slices.Clip(b.prefix), key...), nil
 }
 
 func (u *union) tables() []*row.Schema { return u.roots }

@@ -36,8 +36,8 @@ func AppendGap(ctx context.Context, j *journal.Journal, to pglogrepl.LSN, info e
 // gapPart returns a transaction that ends at a position.
 func gapPart(to pglogrepl.LSN, events ...event.Event) journal.Part {
 	return journal.Part{
-		Transaction: event.Transaction{CommitLSN: gapLSN(to), EndLSN: to, CommitTime: time.Now().UTC().Truncate(time.Microsecond)},
-		Complete:    true, Events: events,
+		CommitLSN: gapLSN(to), EndLSN: to, CommitTime: time.Now().UTC().Truncate(time.Microsecond),
+		Complete: true, Events: events,
 	}
 }
 
@@ -46,9 +46,8 @@ func cutPart(head journal.Head) []journal.Part {
 	if head.Complete || head.CommitLSN == 0 {
 		return nil
 	}
-	return []journal.Part{{First: head.Ordinal, Complete: true, Transaction: event.Transaction{
-		XID: head.XID, CommitLSN: head.CommitLSN, EndLSN: head.CommitLSN + 1, CommitTime: head.Time,
-	}}}
+	return []journal.Part{{First: head.Ordinal, Complete: true,
+		XID: head.XID, CommitLSN: head.CommitLSN, EndLSN: head.CommitLSN + 1, CommitTime: head.Time}}
 }
 
 func appendParts(ctx context.Context, j *journal.Journal, parts []journal.Part) (event.Offset, error) {

@@ -33,7 +33,7 @@ func TestAppendGap(t *testing.T) {
 	}
 	defer j.Close()
 	message := func(commit pglogrepl.LSN, complete bool) journal.Part {
-		p := journal.Part{Transaction: event.Transaction{XID: 7, CommitLSN: commit, CommitTime: time.Now()}, Complete: complete}
+		p := journal.Part{XID: 7, CommitLSN: commit, CommitTime: time.Now(), Complete: complete}
 		if complete {
 			p.EndLSN = commit + 8
 		}
@@ -131,7 +131,7 @@ func TestGapKeepsTheEventsOfAFullJournal(t *testing.T) {
 	}
 	defer j.Close()
 	for at := pglogrepl.LSN(100); j.Stats(t.Context()).Bytes < size-5000; at += 100 {
-		p := journal.Part{Transaction: event.Transaction{XID: 7, CommitLSN: at, EndLSN: at + 8, CommitTime: time.Now()}, Complete: true}
+		p := journal.Part{XID: 7, CommitLSN: at, EndLSN: at + 8, CommitTime: time.Now(), Complete: true}
 		p.Events = []event.Event{{Transaction: &p.Transaction, Op: event.Message, Prefix: "p", Content: make([]byte, 4000)}}
 		if _, err := j.Append(t.Context(), []journal.Part{p}); err != nil {
 			t.Fatal(err)

@@ -421,9 +421,9 @@ func TestWhatIsNotCapturedIsNotAcknowledgedEarly(t *testing.T) {
 		for k, s := range d.catalog {
 			commit := pglogrepl.LSN(1<<40 + 200*i + 100*k)
 			delivery.Transactions = append(delivery.Transactions, cdc.Transaction{
-				Transaction: event.Transaction{XID: uint32(10*i + k + 1), CommitLSN: commit, EndLSN: commit + 50, CommitTime: time.Now()},
-				Changes:     []cdc.Change{{Op: event.Insert, Schema: s, After: row.New(row.Value{Kind: row.Text, Text: fmt.Append(nil, i)})}},
-				Last:        true,
+				XID: uint32(10*i + k + 1), CommitLSN: commit, EndLSN: commit + 50, CommitTime: time.Now(),
+				Changes: []cdc.Change{{Op: event.Insert, Schema: s, After: row.New(row.Value{Kind: row.Text, Text: fmt.Append(nil, i)})}},
+				Last:    true,
 			})
 		}
 		if err := d.pump.deliver(t.Context(), delivery); err != nil {
@@ -461,9 +461,9 @@ func TestWhatWasNotThereBefore(t *testing.T) {
 		t.Fatal(err)
 	}
 	err := d.pump.deliver(t.Context(), &cdc.Delivery{Transactions: []cdc.Transaction{{
-		Transaction: event.Transaction{XID: 1, CommitLSN: at - 100, EndLSN: at - 50, CommitTime: time.Now()},
-		Changes:     []cdc.Change{{Op: event.Insert, Schema: d.catalog[0], After: row.New(row.Value{Kind: row.Text, Text: []byte("1")})}},
-		Last:        true,
+		XID: 1, CommitLSN: at - 100, EndLSN: at - 50, CommitTime: time.Now(),
+		Changes: []cdc.Change{{Op: event.Insert, Schema: d.catalog[0], After: row.New(row.Value{Kind: row.Text, Text: []byte("1")})}},
+		Last:    true,
 	}}})
 	if !errors.Is(err, cdc.ErrUndone) || d.journal.Head().CommitLSN != 0 {
 		t.Errorf("got %v, want ErrUndone; the journal ends at %v", err, d.journal.Head().CommitLSN)

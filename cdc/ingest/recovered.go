@@ -54,9 +54,8 @@ func (p *Pump) insertBefore(ctx context.Context, next pglogrepl.LSN) error {
 
 // recoveredPart returns the transaction of an insertion.
 func (p *Pump) recoveredPart(in *insertion, end pglogrepl.LSN) (part *journal.Part, err error) {
-	part = &journal.Part{Complete: true, Transaction: event.Transaction{
-		CommitLSN: end - 1, EndLSN: end, CommitTime: time.Now().UTC().Truncate(time.Microsecond), Recovered: true,
-	}}
+	part = &journal.Part{Complete: true,
+		CommitLSN: end - 1, EndLSN: end, CommitTime: time.Now().UTC().Truncate(time.Microsecond), Recovered: true}
 	if in.events == nil && (in.note.Open || len(in.note.Tables) == 0) && !p.lastCommit.IsZero() {
 		part.CommitTime = p.lastCommit // the stream may be far behind, and searches by time need ascending times
 	}

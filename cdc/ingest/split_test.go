@@ -23,7 +23,7 @@ func TestSplitKeepsEverythingInOrder(t *testing.T) {
 				first = rapid.Uint32Range(0, 5).Draw(t, "first ordinal")
 			}
 			left := uint32(0)
-			part := journal.Part{Transaction: event.Transaction{XID: uint32(i + 1), CommitLSN: pglogrepl.LSN(i + 1), EndLSN: 7}, First: first, Complete: true}
+			part := journal.Part{XID: uint32(i + 1), CommitLSN: pglogrepl.LSN(i + 1), EndLSN: 7, First: first, Complete: true}
 			for k := range n {
 				size := rapid.IntRange(0, 300).Draw(t, "size")
 				if k > 0 && rapid.IntRange(0, 3).Draw(t, "left out") == 0 {

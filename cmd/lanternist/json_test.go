@@ -33,7 +33,7 @@ func TestStatusShowsJobs(t *testing.T) {
 	printJobs(&out, []wire.Job{
 		{Kind: "verify", Subject: "customers", State: wire.JobDone, Unit: "documents"},
 		{Kind: "rebuild", Subject: "order_summary", State: wire.JobRunning, Unit: "documents",
-			Reading: output.Reading{Done: 12_000, Total: 48_000, Percent: 25, Rate: 11_893.4, Left: &left}},
+			Done: 12_000, Total: 48_000, Percent: 25, Rate: 11_893.4, Left: &left},
 	})
 	if want := "running  rebuild order_summary: 12,000 of 48,000 documents (25.0%), 11,893/s, 3s left\n"; out.String() != want {
 		t.Errorf("got %q, want %q", out.String(), want)
@@ -44,7 +44,7 @@ func TestStatusShowsJobs(t *testing.T) {
 // writes not as that of documents.
 func TestStatusNamesItsValues(t *testing.T) {
 	s := &wire.Status{Ready: true, Started: time.Date(2026, 1, 31, 12, 0, 0, 0, time.Local)}
-	s.Projectors = []wire.ProjectorStatus{{Status: projectors.Status{Projector: "orders.cache", Documents: 100_001}}}
+	s.Projectors = []wire.ProjectorStatus{{Projector: "orders.cache", Documents: 100_001}}
 	var out bytes.Buffer
 	if err := (&statusCmd{}).print(&app{ctx: t.Context(), stdout: &out}, s); err != nil {
 		t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 func TestStatusShowsNoProgressOfAWaitingBuild(t *testing.T) {
 	for step, runs := range map[projectors.Step]bool{projectors.StepFilling: true, projectors.StepWaiting: false} {
 		var s wire.Status
-		s.Projectors = append(s.Projectors, wire.ProjectorStatus{Status: projectors.Status{Projector: "orders.postgres", Build: &projectors.BuildProgress{Step: step}}})
+		s.Projectors = append(s.Projectors, wire.ProjectorStatus{Projector: "orders.postgres", Build: &projectors.BuildProgress{Step: step}})
 		var out strings.Builder
 		if err := (&statusCmd{}).print(&app{stdout: &out}, &s); err != nil {
 			t.Fatal(err)

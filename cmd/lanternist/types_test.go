@@ -43,7 +43,7 @@ func TestTypesRefuses(t *testing.T) {
 }
 
 func TestTypesChoosesViews(t *testing.T) {
-	cmd := typesCmd{configFlag: configFlag{File: typesConfig(t)}}
+	cmd := typesCmd{File: typesConfig(t)}
 	cfg, err := cmd.load()
 	if err != nil {
 		t.Fatal(err)

@@ -35,9 +35,8 @@ func (p *PendingGap) beginRecovery(ctx context.Context, s *Source, tables []*row
 			s.log.Warn("undelivered events lost with the earlier journal", "events", p.Undelivered)
 		}
 	}
-	entry := StoredRecovery{Journal: s.stores.Journal.Identity(), Offset: s.stores.Journal.Head().Offset, Recovery: wire.Recovery{
-		Reasons: p.Info.Reasons, What: p.Info.What, From: p.Info.From, To: p.Info.To, Began: p.Info.Accepted, TablesTotal: len(tables),
-	}}
+	entry := StoredRecovery{Journal: s.stores.Journal.Identity(), Offset: s.stores.Journal.Head().Offset,
+		Reasons: p.Info.Reasons, What: p.Info.What, From: p.Info.From, To: p.Info.To, Began: p.Info.Accepted, TablesTotal: len(tables)}
 	if p.Bridged {
 		if entry.Compared, err = ingest.ComparesAll(ctx, s.stores.Control, s.stores.Mirror, tables); err != nil {
 			return err

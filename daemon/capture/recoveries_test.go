@@ -26,7 +26,7 @@ func openStore(t *testing.T) control.Store {
 func TestAddIsBoundedAndRepeatable(t *testing.T) {
 	store := openStore(t)
 	for n := range 2 * (maxEntries + 5) {
-		if err := AddRecovery(t.Context(), store, StoredRecovery{Recovery: wire.Recovery{To: strconv.Itoa(n / 2)}}); err != nil {
+		if err := AddRecovery(t.Context(), store, StoredRecovery{To: strconv.Itoa(n / 2)}); err != nil {
 			t.Fatal(err)
 		}
 	}

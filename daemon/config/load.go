@@ -322,7 +322,7 @@ func (p *parser) retype(n *yaml.Node, t reflect.Type, path, what string) {
 	default:
 		return
 	}
-	if _, custom := reflect.New(t).Interface().(yaml.Unmarshaler); custom {
+	if _, custom := reflect.TypeAssert[yaml.Unmarshaler](reflect.New(t)); custom {
 		return // durations and sizes read the text themselves
 	}
 	n.Tag, n.Style, n.Value = "", 0, strings.TrimSpace(n.Value)

@@ -123,11 +123,11 @@ func (c *Config) SecretDigests() map[string]string {
 // collectSecrets adds the secrets in v to found, by the names that Settings gives them.
 func collectSecrets(found map[string]Secret, name string, v reflect.Value) {
 	below := func(key string) string { return strings.TrimPrefix(name+"."+key, ".") }
-	if secret, ok := v.Interface().(Secret); ok {
+	if secret, ok := reflect.TypeAssert[Secret](v); ok {
 		found[name] = secret
 		return
 	}
-	if relay, ok := v.Interface().(Relay); ok {
+	if relay, ok := reflect.TypeAssert[Relay](v); ok {
 		for header, value := range relay.Headers { // some of them are masked
 			found[below("headers."+header)] = NewSecret(value)
 		}

@@ -61,7 +61,7 @@ func defaultsOf(v reflect.Value, path string, settings map[string]string) {
 	for v.Kind() == reflect.Pointer {
 		v = v.Elem()
 	}
-	if _, isSecret := v.Interface().(Secret); v.Kind() != reflect.Struct || isSecret {
+	if _, isSecret := reflect.TypeAssert[Secret](v); v.Kind() != reflect.Struct || isSecret {
 		settings[path] = ""
 		if !v.IsZero() {
 			settings[path] = strings.ReplaceAll(fmt.Sprint(v.Interface()), "m0s", "m") // 5m, as a person writes it

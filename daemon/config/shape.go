@@ -19,7 +19,7 @@ func (p *parser) hasShape(n *yaml.Node, t reflect.Type, path string) bool {
 	if t == reflect.TypeFor[Secret]() {
 		t = reflect.TypeFor[string]() // a list or a mapping would be read as no secret at all
 	}
-	_, custom := reflect.New(t).Interface().(yaml.Unmarshaler)
+	_, custom := reflect.TypeAssert[yaml.Unmarshaler](reflect.New(t))
 	if custom || t.Kind() == reflect.Interface || n.Kind == yaml.AliasNode || n.ShortTag() == "!!null" {
 		return true
 	}

@@ -131,7 +131,7 @@ func (p *placement) switchTo(ctx context.Context, info sink.Info, record *identi
 	if err != nil {
 		return fmt.Errorf("%w: %w", errNotCompilable, err)
 	}
-	g := &generation{placement: p, info: info, Definition: projectors.Definition{View: compiled, Store: p.sink.Store(compiled)}}
+	g := &generation{placement: p, info: info, View: compiled, Store: p.sink.Store(compiled)}
 	if info.IsEarlier() {
 		if has, err := g.Store.HasLayout(ctx, info.Number); !has {
 			return cmp.Or[error](err, errUpgrading)

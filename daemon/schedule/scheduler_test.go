@@ -61,11 +61,11 @@ func TestRequestsWaitForLocks(t *testing.T) {
 			}
 			return due
 		})
-		free := s.Submit(Request{Step: Step{Name: "free", Run: nothing}})
-		refused := s.Submit(Request{Step: Step{Name: "refused", Locks: []string{"a"}, Run: nothing}, Refusal: busy})
-		waiting := s.Submit(Request{Step: Step{Name: "waiting", Locks: []string{"a"}, Run: nothing}})
-		last := s.Submit(Request{Step: Step{Name: "last", Run: nothing}, WhenIdle: true})
-		never := s.Submit(Request{Step: Step{Name: "never", Locks: []string{"b"}, Run: nothing}})
+		free := s.Submit(Request{Name: "free", Run: nothing})
+		refused := s.Submit(Request{Name: "refused", Locks: []string{"a"}, Run: nothing, Refusal: busy})
+		waiting := s.Submit(Request{Name: "waiting", Locks: []string{"a"}, Run: nothing})
+		last := s.Submit(Request{Name: "last", Run: nothing, WhenIdle: true})
+		never := s.Submit(Request{Name: "never", Locks: []string{"b"}, Run: nothing})
 		synctest.Wait()
 		if err, why := <-free, <-refused; err != nil || !errors.Is(why, busy) || len(waiting)+len(last) > 0 {
 			t.Errorf("free: %v, refused: %v, %d did not wait", err, why, len(waiting)+len(last))
@@ -103,7 +103,7 @@ func TestFailingStepsDelayNothingForEver(t *testing.T) {
 		})
 		defer stop()
 		select {
-		case <-s.Submit(Request{Step: Step{Name: "idle", Run: func(context.Context) error { return nil }}, WhenIdle: true}):
+		case <-s.Submit(Request{Name: "idle", Run: func(context.Context) error { return nil }, WhenIdle: true}):
 		case <-time.After(time.Hour):
 			t.Fatal("never idle")
 		}
@@ -118,10 +118,10 @@ func TestAwaitEnd(t *testing.T) {
 		s, stop := schedule(t, func() []Step { return nil })
 		defer stop()
 		end, awaited := make(chan struct{}), make(chan error, 1)
-		s.Submit(Request{Step: Step{Name: "slow", Run: func(context.Context) error { <-end; return nil }}})
+		s.Submit(Request{Name: "slow", Run: func(context.Context) error { <-end; return nil }})
 		synctest.Wait()
 		go func() { awaited <- s.AwaitEnd(t.Context(), "slow") }()
-		s.Submit(Request{Step: Step{Name: "other", Run: func(context.Context) error { return nil }}})
+		s.Submit(Request{Name: "other", Run: func(context.Context) error { return nil }})
 		if synctest.Wait(); len(awaited) > 0 {
 			t.Error("the wait has ended before the step")
 		}

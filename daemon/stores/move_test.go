@@ -57,8 +57,8 @@ func runDaemon(t *testing.T, cfg *config.Config, batches int) (end string, err e
 	must(t, s.OpenJournal(ctx, func() uint64 { return 10 }))
 	must(t, (&identity.Record{Journal: identity.Journal{ID: s.Journal.Identity()}}).Write(ctx, s.Control))
 	for range batches {
-		part := journal.Part{Complete: true}
-		part.CommitLSN = s.Journal.Head().EndLSN + pglogrepl.LSN(1)
+		part := journal.Part{Complete: true,
+			CommitLSN: s.Journal.Head().EndLSN + pglogrepl.LSN(1)}
 		part.EndLSN = part.CommitLSN + 1
 		_, err := s.Journal.Append(ctx, []journal.Part{part})
 		must(t, err)

@@ -145,7 +145,7 @@ func (w *world) commit(at string, events ...event.Event) event.Offset {
 		events[i].Ordinal = uint32(i)
 	}
 	last, err := w.Journal.Append(w.t.Context(), []journal.Part{{
-		Transaction: event.Transaction{XID: uint32(w.lsn), CommitLSN: w.lsn, EndLSN: w.lsn + 8, CommitTime: committed}, Complete: true, Events: events,
+		XID: uint32(w.lsn), CommitLSN: w.lsn, EndLSN: w.lsn + 8, CommitTime: committed, Complete: true, Events: events,
 	}})
 	must(w.t, err)
 	return last

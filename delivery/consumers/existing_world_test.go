@@ -133,9 +133,8 @@ func (w *world) load(s *row.Schema, n int, value string) {
 // appendOnly appends a transaction to the journal. The mirror has it when apply is called.
 func (w *world) appendOnly(events ...event.Event) (apply func()) {
 	w.lsn += 100
-	part := journal.Part{Complete: true, Events: events, Transaction: event.Transaction{
-		XID: uint32(w.lsn), CommitLSN: w.lsn, EndLSN: w.lsn + 10, CommitTime: time.Now(),
-	}}
+	part := journal.Part{Complete: true, Events: events,
+		XID: uint32(w.lsn), CommitLSN: w.lsn, EndLSN: w.lsn + 10, CommitTime: time.Now()}
 	batch := w.stores.Mirror.Begin()
 	for i := range events {
 		events[i].Ordinal, events[i].Transaction = uint32(i), &part.Transaction

@@ -76,11 +76,9 @@ func transaction(n int, events ...event.Event) journal.Part {
 		events[i].Ordinal = uint32(i)
 	}
 	return journal.Part{
-		Transaction: event.Transaction{
-			XID: uint32(n), CommitLSN: pglogrepl.LSN(n * 1000), EndLSN: pglogrepl.LSN(n*1000 + 50),
-			CommitTime: time.Date(2026, 3, 1, 12, 0, n, 0, time.UTC),
-		},
-		Complete: true, Events: events,
+		XID: uint32(n), CommitLSN: pglogrepl.LSN(n * 1000), EndLSN: pglogrepl.LSN(n*1000 + 50),
+		CommitTime: time.Date(2026, 3, 1, 12, 0, n, 0, time.UTC),
+		Complete:   true, Events: events,
 	}
 }
 

@@ -142,7 +142,7 @@ func (p *ruleParser) table(n *yaml.Node, what string) string {
 
 // template reads an expression, or a mapping of them.
 func (p *ruleParser) template(n *yaml.Node, what string, depth int) template {
-	t := template{expression: expression{line: n.Line}}
+	t := template{line: n.Line}
 	if !p.CountData(n, what, depth) {
 		return t
 	}

@@ -68,7 +68,7 @@ func (q *Queue) Pull(ctx context.Context, limit int, lease time.Duration) ([]Del
 			}
 		}
 	})
-	unfit := errors.Is(p.unread, consumers.ErrUnfitView)      // the status reports it
+	unfit := errors.Is(p.unread, consumers.ErrUnfitView)        // the status reports it
 	if q.unfit.Store(unfit); len(p.deliveries) == 0 && !unfit { // else the next pull reports it
 		err = cmp.Or(err, p.unread)
 	}

@@ -120,9 +120,8 @@ func (w *world) write(events ...string) []event.Event {
 // commit appends a transaction to the journal, and returns its events as they are read.
 func (w *world) commit(events []event.Event) []event.Event {
 	n := len(w.written) + 1
-	part := journal.Part{Complete: true, Events: events, Transaction: event.Transaction{
-		XID: uint32(n), CommitLSN: pglogrepl.LSN(n * 1000), EndLSN: pglogrepl.LSN(n*1000 + 50), CommitTime: w.now,
-	}}
+	part := journal.Part{Complete: true, Events: events,
+		XID: uint32(n), CommitLSN: pglogrepl.LSN(n * 1000), EndLSN: pglogrepl.LSN(n*1000 + 50), CommitTime: w.now}
 	j := w.stores.Journal
 	_, err := j.Append(w.t.Context(), []journal.Part{part})
 	must(w.t, err)

@@ -35,7 +35,7 @@ func TestDiscardReleasesNoEventBeforeAnUnfinishedOne(t *testing.T) {
 		c.Finish(p)
 		stop()
 		c.AppendChanges("orders +1b", "orders 1b>2b")
-		down := &downBroker{broker: broker{limits: target.limits}}
+		down := &downBroker{limits: target.limits}
 		_, stop = c.Start(down, relay.Rules{})
 		devstack.Eventually(t, time.Minute, func() error {
 			if !down.tried.Load() {

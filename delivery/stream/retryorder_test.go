@@ -40,7 +40,7 @@ func TestRetryBesideRepeatedEventsEndsWithTheNewest(t *testing.T) {
 	parts.Letters, err = deadletter.Open(ctx, store)
 	check(err)
 	_, err = parts.Journal.Append(ctx, []journal.Part{{
-		Complete: true, Transaction: event.Transaction{XID: 1, CommitLSN: 100, EndLSN: 150},
+		Complete: true, XID: 1, CommitLSN: 100, EndLSN: 150,
 		Events: []event.Event{{Op: event.Message, Prefix: "p"}, {Op: event.Message, Prefix: "p", Ordinal: 1}},
 	}})
 	check(err)

@@ -11,7 +11,7 @@ import (
 func TestSharedBatches(t *testing.T) {
 	j := newWorld(t, journal.Config{}).journal
 	_, err := j.Append(t.Context(), []journal.Part{{
-		Complete: true, Transaction: event.Transaction{XID: 1, CommitLSN: 100, EndLSN: 150}, Events: []event.Event{{Op: event.Message, Prefix: "test"}},
+		Complete: true, XID: 1, CommitLSN: 100, EndLSN: 150, Events: []event.Event{{Op: event.Message, Prefix: "test"}},
 	}})
 	must(t, err)
 	var shared SharedBatches

@@ -174,8 +174,8 @@ func (w *world) append(chunks ...chunk) {
 		tx := w.all[len(w.all)-1]
 		tx.whole = !c.part
 		p := journal.Part{
-			Transaction: event.Transaction{XID: uint32(n), CommitLSN: tx.lsn, CommitTime: tx.at},
-			First:       uint32(len(tx.events)), Complete: !c.part, Events: make([]event.Event, c.events),
+			XID: uint32(n), CommitLSN: tx.lsn, CommitTime: tx.at,
+			First: uint32(len(tx.events)), Complete: !c.part, Events: make([]event.Event, c.events),
 		}
 		if p.Complete {
 			p.EndLSN = tx.lsn + 0x10

@@ -85,7 +85,7 @@ func TestEveryPath(t *testing.T) {
 					}
 				}
 				for _, c := range next {
-					follow(append(path[:len(path):len(path)], c), append(had[:len(had):len(had)], c.name))
+					follow(append(slices.Clip(path), c), append(slices.Clip(had), c.name))
 				}
 			}
 			follow(nil, nil)

@@ -19,7 +19,7 @@ import (
 func TestFrozenViewOfAnotherEpoch(t *testing.T) {
 	w := newWorld(t, nil)
 	for of, status := range map[string]int{epoch: 0, "7300000000000000001-1": http.StatusConflict} {
-		f := &Frozen{view: &asof.View{Record: asof.Record{Name: "then", View: "orders", Epoch: of, LSN: 5 << 32}}}
+		f := &Frozen{view: &asof.View{Name: "then", View: "orders", Epoch: of, LSN: 5 << 32}}
 		pos, err := w.server.wait.reachFrozen(t.Context(), f, Freshness{After: "0/3000000"}, 0)
 		refused, _ := errors.AsType[*route.Problem](err)
 		if (refused == nil) != (status == 0) || refused != nil && refused.Status != status {

@@ -88,7 +88,7 @@ func (w *world) parts() ServerParts {
 			},
 			{Definition: apitest.Compile(t, apitest.SearchedYAML), Search: &SearchSink{Documents: w.index, Projector: w.search}},
 		},
-		Parts: Parts{Source: w.source, Journal: w.journal, Mirror: stores.Mirror, Letters: w.letters}, Metrics: prometheus.NewRegistry(),
+		Source: w.source, Journal: w.journal, Mirror: stores.Mirror, Letters: w.letters, Metrics: prometheus.NewRegistry(),
 		Translator: stores.Translator,
 	}
 }

@@ -12,7 +12,7 @@ import (
 func TestAppendReadsDocumentAtHolder(t *testing.T) {
 	node := &answeringNode{answer: Answer{Status: http.StatusOK, Header: http.Header{"Lanternist-Version": {"7"}}, Body: []byte(`{"id":"a/b"}`)}}
 	routes := &documentRoutes{views: &Views{node: node}}
-	in := &getInput{View: "orders", ID: "a/b", Freshness: Freshness{After: "0/10", Wait: "1s"}}
+	in := &getInput{View: "orders", ID: "a/b", After: "0/10", Wait: "1s"}
 	got, err := routes.getProjected(t.Context(), in)
 	must(t, err)
 	if want := "/v1/views/orders/a%2Fb?after=0%2F10&wait=1s&wait_for="; node.asked != want || got.Version != "7" || string(got.Body) != `{"id":"a/b"}` {

@@ -79,7 +79,7 @@ func TestLiveRefusals(t *testing.T) {
 	cached, _ := compileTickets(t, strings.NewReplacer("view: tickets", "view: cached", "search: {}\n", "").Replace(ticketsYAML))
 	must(t, w.server.views.Put(&View{Definition: cached, Cache: w.served.Cache}))
 	then, _ := compileTickets(t, strings.Replace(ticketsYAML, "view: tickets", "view: then", 1))
-	must(t, w.server.views.Put(&View{Definition: then, Cache: &CacheSink{Documents: &apitest.Documents{}, Projector: &Frozen{view: &asof.View{Record: asof.Record{Name: "then", View: "tickets"}}}}}))
+	must(t, w.server.views.Put(&View{Definition: then, Cache: &CacheSink{Documents: &apitest.Documents{}, Projector: &Frozen{view: &asof.View{Name: "then", View: "tickets"}}}}))
 	for _, c := range []struct {
 		caller, path string
 		status       int

@@ -119,8 +119,8 @@ func searchAnswer(a *searchbox.Answer, q *query.Query, selection *rules.Selectio
 	}
 	for i, h := range a.Hits {
 		body.Documents[i] = searchHit{
-			DocumentEntry: DocumentEntry{ID: h.ID, Version: h.Version, Document: selection.Project(h.Source)},
-			Score:         h.Score, Highlight: h.Highlight, NotIndexed: h.Ignored,
+			ID: h.ID, Version: h.Version, Document: selection.Project(h.Source),
+			Score: h.Score, Highlight: h.Highlight, NotIndexed: h.Ignored,
 			Similarity: a.Similarity(h.ID),
 		}
 		if q.Near != nil {

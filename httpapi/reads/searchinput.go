@@ -52,11 +52,10 @@ type searchInput struct {
 // request reads the parameters that package searchbox knows. An empty text is the same as none, because a search box
 // sends its other parameters before anything is typed.
 func (in *searchInput) request() (searchbox.Request, error) {
-	r := searchbox.Request{IgnoreOwnFilter: in.IgnoreOwn, Query: query.Query{
+	r := searchbox.Request{IgnoreOwnFilter: in.IgnoreOwn,
 		ByValue: in.ByValue, Distinct: in.Distinct, OnlyMatching: in.Matching,
 		Text: in.Text, Facets: in.Facets, FacetSize: in.FacetSize, Stats: in.Stats, Size: in.Size, NoHits: in.Size == 0,
-		SinglePage: in.SinglePage, Highlight: in.Highlight, ExactTotal: in.ExactTotal, Approximate: in.Approximate, In: in.In, Boost: in.Boost,
-	}}
+		SinglePage: in.SinglePage, Highlight: in.Highlight, ExactTotal: in.ExactTotal, Approximate: in.Approximate, In: in.In, Boost: in.Boost}
 	if strings.TrimSpace(in.Typed) != "" {
 		r.Typed, r.Share = &typed.Input{Text: in.Typed, Prefix: in.Prefix}, in.Meaning
 	}

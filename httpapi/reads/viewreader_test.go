@@ -184,7 +184,7 @@ func TestGenerationWithoutTheFieldOfARule(t *testing.T) {
 func (w *ruledWorld) freeze(name, of string) {
 	v := inMemory(w)
 	v.Definition, _ = compileTickets(w.t, strings.Replace(ticketsYAML, "view: tickets", "view: "+name, 1))
-	v.Cache.Projector = &Frozen{view: &asof.View{Record: asof.Record{Name: name, View: of, Sinks: []string{"cache"}}}, sink: "cache"}
+	v.Cache.Projector = &Frozen{view: &asof.View{Name: name, View: of, Sinks: []string{"cache"}}, sink: "cache"}
 	must(w.t, w.server.views.Put(v))
 }
 
@@ -201,7 +201,7 @@ func TestReadsWithoutRulesAreRefused(t *testing.T) {
 	ctx, documents := access.NewContext(t.Context(), ticketUsers["manager"]), &documentRoutes{views: w.server.views}
 	for i, err := range []error{
 		errorOf((&sourceRoutes{views: w.server.views}).getSources(ctx, &sourcesInput{View: "tickets"})),
-		errorOf((&storedRoutes{views: w.server.views}).read(ctx, &storedDocumentsInput{ViewInput: route.ViewInput{View: "tickets"}})),
+		errorOf((&storedRoutes{views: w.server.views}).read(ctx, &storedDocumentsInput{View: "tickets"})),
 		errorOf(documents.getHistory(ctx, &historyInput{View: "tickets"})),
 		errorOf(documents.getDiff(ctx, &diffInput{View: "tickets"})),
 		errorOf(documents.getDocument(ctx, &getInput{View: "tickets", AsOf: "0/10"})),

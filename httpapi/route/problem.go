@@ -56,9 +56,9 @@ func (p *Problem) GetHeaders() http.Header { return p.headers }
 // NewProblem returns a problem with the status of its code. format and args make its Detail.
 func NewProblem(code Code, format string, args ...any) *Problem {
 	return &Problem{
-		ErrorModel: huma.ErrorModel{Status: code.Status, Title: http.StatusText(code.Status), Detail: fmt.Sprintf(format, args...)},
-		Code:       code.Name,
-		headers:    http.Header{},
+		Status: code.Status, Title: http.StatusText(code.Status), Detail: fmt.Sprintf(format, args...),
+		Code:    code.Name,
+		headers: http.Header{},
 	}
 }
 

@@ -27,8 +27,8 @@ type Bucket struct {
 // Keys returns the keys that begin with prefix, in order. The server selects by whole path elements.
 func (b Bucket) Keys(ctx context.Context, prefix string) (keys []string, err error) {
 	filter := ">"
-	if i := strings.LastIndexByte(prefix, '/'); i >= 0 {
-		filter = Subject(prefix[:i]) + ".>"
+	if before, _, ok := strings.CutLast(prefix, "/"); ok {
+		filter = Subject(before) + ".>"
 	}
 	found, err := b.listed(ctx, filter)
 	if err != nil {

@@ -3,6 +3,7 @@ package output
 import (
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"unicode/utf8"
 )
@@ -26,7 +27,7 @@ func (w *Writer) Write(p []byte) (int, error) {
 	defer w.mu.Unlock()
 	text := p
 	if len(w.partial) > 0 {
-		text = append(w.partial[:len(w.partial):len(w.partial)], p...)
+		text = append(slices.Clip(w.partial), p...)
 	}
 	end := completeLength(text)
 	w.escaped = AppendEscaped(w.escaped[:0], text[:end])

@@ -29,7 +29,7 @@ func newArrayParser(t *Type, text []byte) (arrayParser, bool) {
 	if t.Elem == nil {
 		return arrayParser{}, false
 	}
-	p := arrayParser{quotedText: quotedText{text: text}, elem: t.Elem, delimiter: ','}
+	p := arrayParser{text: text, elem: t.Elem, delimiter: ','}
 	switch {
 	case p.elem.Delim != 0:
 		p.delimiter = p.elem.Delim

@@ -75,11 +75,10 @@ func (s *Service) make(ctx context.Context, p *Plan, progress func(Progress)) (_
 	reader := "asof-" + p.Name
 	s.Journal.Retain(reader, p.from[len(p.from)-1].Offset)
 	defer s.Journal.Release(reader)
-	v := &View{Definition: fixed, Stores: stores, Record: Record{
+	v := &View{Definition: fixed, Stores: stores,
 		Name: p.Name, View: p.View.Name(), State: Making, At: p.Moment.String(), Epoch: s.cfg.Epoch, JournalID: s.Journal.Identity(),
 		Sinks: slices.Sorted(maps.Keys(stores)), Source: p.View.Stored(), Types: p.types, Made: time.Now().UTC(),
-		Behavior: sink.Behavior,
-	}}
+		Behavior: sink.Behavior}
 	for _, schema := range fixed.Schemas() {
 		v.Schemas = append(v.Schemas, schema.ID)
 	}

@@ -152,7 +152,7 @@ func TestEstimates(t *testing.T) {
 
 	t.Run("list a chosen value that the filter spells in another way", func(t *testing.T) {
 		got := p.search(searchbox.Request{
-			Query: query.Query{Facets: []string{"price"}, FacetSize: 1, Filters: filtersOf(t, "price:01,02,03")}, IgnoreOwnFilter: []string{"price"},
+			Facets: []string{"price"}, FacetSize: 1, Filters: filtersOf(t, "price:01,02,03"), IgnoreOwnFilter: []string{"price"},
 		}, true)
 		if counts := countsOf(got); counts["price1"] == 0 || counts["price2"] == 0 || counts["price3"] == 0 {
 			t.Error(counts)
@@ -161,7 +161,7 @@ func TestEstimates(t *testing.T) {
 
 	t.Run("leave the total of the first page on the next", func(t *testing.T) {
 		for _, approximate := range []bool{false, true} {
-			r := searchbox.Request{Query: query.Query{Approximate: approximate, Size: 1}}
+			r := searchbox.Request{Approximate: approximate, Size: 1}
 			first, err := p.box.Search(t.Context(), r)
 			p.check(err)
 			r.Cursor, r.Approximate = first.Cursor, !approximate
@@ -193,7 +193,7 @@ func TestEstimates(t *testing.T) {
 
 func TestEstimatesDoNotDependOnTheDictionary(t *testing.T) {
 	p := newManyProducts(t, weightedText)
-	r := searchbox.Request{Query: query.Query{Facets: []string{"brand"}, Typed: &typed.Input{Text: "lamp"}}}
+	r := searchbox.Request{Facets: []string{"brand"}, Typed: &typed.Input{Text: "lamp"}}
 	want := p.search(r, true)
 	live, err := p.store.liveRecord(t.Context())
 	p.check(err)
@@ -208,7 +208,7 @@ func TestEstimatesDoNotDependOnTheDictionary(t *testing.T) {
 func TestEstimatesWithoutTextSection(t *testing.T) {
 	p := newManyProducts(t, "")
 	for text, want := range map[string]float64{"": manyDocuments, "lam*": manyDocuments * 3 / 4, "Frac*": 0, "f*": 0, `"Fraction 2"`: 0} {
-		got := p.search(searchbox.Request{Query: query.Query{Text: text}}, true)
+		got := p.search(searchbox.Request{Text: text}, true)
 		if got.Approximate != (want > 0) || math.Abs(float64(got.Total)-want) > 0.2*want {
 			t.Errorf("%q: %d matches, approximate %t", text, got.Total, got.Approximate)
 		}

@@ -58,7 +58,7 @@ func (r *record) bracesOf(p *query.Plan, list string) condition {
 	if selected := p.Selection(list); selected != nil {
 		return r.conditionOf(*selected)
 	}
-	return condition{Filter: query.Filter{Op: query.Element, Field: list}, alternatives: [][]condition{nil}}
+	return condition{Op: query.Element, Field: list, alternatives: [][]condition{nil}}
 }
 
 func (s *selection) write(st *statement) (err error) {

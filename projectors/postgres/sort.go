@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/lanternist/lanternist/views/query"
@@ -89,7 +90,7 @@ func (k sortKey) nullable() bool { return k.column != nil }
 // keys returns the sort keys and, last, the id. The id has the direction of the first key, so that one index has the
 // whole order.
 func (q *request) keys() []sortKey {
-	return append(q.sorts[:len(q.sorts):len(q.sorts)], sortKey{id: true, descending: len(q.sorts) > 0 && q.sorts[0].column != nil && q.sorts[0].descending})
+	return append(slices.Clip(q.sorts), sortKey{id: true, descending: len(q.sorts) > 0 && q.sorts[0].column != nil && q.sorts[0].descending})
 }
 
 func order(st *statement, keys []sortKey) string {
@@ -172,15 +173,15 @@ func (q *request) after(st *statement, keys []sortKey) string {
 		return "true"
 	}
 	condition := "false"
-	for i := len(keys) - 1; i >= 0; i-- {
+	for i, key := range slices.Backward(keys) {
 		value := q.from.After[i]
-		same := keys[i].expression(st)
+		same := key.expression(st)
 		if value == nil {
 			same += " IS NULL"
 		} else {
-			same += " = " + keys[i].argument(st, *value)
+			same += " = " + key.argument(st, *value)
 		}
-		condition = fmt.Sprintf("(%s OR %s AND %s)", q.beyond(st, keys[i], value), same, condition)
+		condition = fmt.Sprintf("(%s OR %s AND %s)", q.beyond(st, key, value), same, condition)
 	}
 	return condition
 }

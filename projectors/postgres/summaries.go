@@ -81,7 +81,7 @@ func rangeCounts(st *statement, c *column, from, value string, bounds []string, 
 		var between []string
 		for j, op := range []query.Op{query.Gte, query.Lt} {
 			if at := i - 1 + j; at >= 0 && at < len(bounds) {
-				one := condition{Filter: query.Filter{Field: c.Path, Op: op, Values: bounds[at : at+1]}, column: c}
+				one := condition{Field: c.Path, Op: op, Values: bounds[at : at+1], column: c}
 				if periods != nil {
 					one.periods = periods[at : at+1]
 				}

@@ -96,7 +96,7 @@ search: {}
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := searchbox.Request{Query: query.Query{Filters: filters, Facets: []string{c.facet}}}
+		r := searchbox.Request{Filters: filters, Facets: []string{c.facet}}
 		if c.ignoreOwn {
 			r.IgnoreOwnFilter = r.Facets
 		}

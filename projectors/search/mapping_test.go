@@ -81,7 +81,7 @@ func TestIndexRequestIsGolden(t *testing.T) {
 	if d.refreshInterval != "5s" {
 		t.Errorf("refresh interval %v", d.refreshInterval)
 	}
-	about := meta{Format: indexFormat, View: "all", Info: sink.Info{Number: 7, Hash: "h", Epoch: "e", Created: time.Date(2026, 11, 20, 0, 0, 0, 0, time.UTC)}}
+	about := meta{Format: indexFormat, View: "all", Number: 7, Hash: "h", Epoch: "e", Created: time.Date(2026, 11, 20, 0, 0, 0, 0, time.UTC)}
 	var got bytes.Buffer
 	enc := json.NewEncoder(&got)
 	enc.SetIndent("", "  ")

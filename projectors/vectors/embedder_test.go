@@ -183,7 +183,7 @@ func TestAnswers(t *testing.T) {
 func TestOddServices(t *testing.T) {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/long/embeddings", func(w http.ResponseWriter, r *http.Request) {
-		body := request{dialect: dialect{Dimensions: 64}}
+		body := request{Dimensions: 64}
 		json.NewDecoder(r.Body).Decode(&body)
 		fmt.Fprintf(w, `{"data":[{"embedding":%s}]}`, embedding.AppendValues(nil, embedtest.Vector(body.Input[0], body.Dimensions)))
 	})

@@ -3,6 +3,7 @@ package contracts
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 )
 
 // Cast is a mapping between two versions of a type, in Go. Func must not keep or change data, must always give the same
@@ -68,7 +69,7 @@ func (t *Type) chain(from, to, direction int) {
 		}
 		before := t.chains[edge{from, at}]
 		if last != nil && (best == nil || len(before)+1 < len(best)) {
-			best = append(before[:len(before):len(before)], last)
+			best = append(slices.Clip(before), last)
 		}
 	}
 	t.chains[edge{from, to}] = best

@@ -30,7 +30,7 @@ func (e *lineError) Error() string { return fmt.Sprintf("line %d: %s", e.line, e
 
 // readPlaced reads one JSON value, or returns the mistake in it.
 func readPlaced(data []byte) (*placed, *lineError) {
-	r := &placeReader{data: data, decoder: json.NewDecoder(bytes.NewReader(data)), line: 1, placed: placed{lines: map[string]int{}}}
+	r := &placeReader{data: data, decoder: json.NewDecoder(bytes.NewReader(data)), line: 1, lines: map[string]int{}}
 	r.decoder.UseNumber()
 	var err error
 	if r.value, err = r.read("", 0); err == nil {

@@ -17,10 +17,10 @@ func bulk(n int) []Part {
 	for i := range parts {
 		row := text(fmt.Sprint(100000+i), strings.Repeat("s", 80), "1234.50")
 		parts[i] = Part{
-			Transaction: event.Transaction{XID: uint32(i), CommitLSN: pglogrepl.LSN(1000 + i*200), EndLSN: pglogrepl.LSN(1100 + i*200),
-				CommitTime: epoch.Add(time.Duration(i) * time.Millisecond)},
-			Complete: true,
-			Events:   []event.Event{{Op: event.Update, Schema: orders, Before: row, BeforeComplete: true, After: row}},
+			XID: uint32(i), CommitLSN: pglogrepl.LSN(1000 + i*200), EndLSN: pglogrepl.LSN(1100 + i*200),
+			CommitTime: epoch.Add(time.Duration(i) * time.Millisecond),
+			Complete:   true,
+			Events:     []event.Event{{Op: event.Update, Schema: orders, Before: row, BeforeComplete: true, After: row}},
 		}
 	}
 	return parts

@@ -64,11 +64,9 @@ var epoch = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 // record is at n*1000 and ends at n*1000+50; it committed n seconds after the epoch.
 func transaction(n, events int) Part {
 	p := Part{
-		Transaction: event.Transaction{
-			XID: uint32(n), CommitLSN: pglogrepl.LSN(n * 1000), EndLSN: pglogrepl.LSN(n*1000 + 50),
-			CommitTime: epoch.Add(time.Duration(n) * time.Second),
-		},
-		Complete: true,
+		XID: uint32(n), CommitLSN: pglogrepl.LSN(n * 1000), EndLSN: pglogrepl.LSN(n*1000 + 50),
+		CommitTime: epoch.Add(time.Duration(n) * time.Second),
+		Complete:   true,
 	}
 	p.Events = changes(n, 0, events)
 	return p

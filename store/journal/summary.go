@@ -104,7 +104,7 @@ type summarizer struct {
 }
 
 func newSummarizer(sequence, forgets uint64) *summarizer {
-	return &summarizer{Summary: Summary{First: sequence}, forgets: forgets, columns: map[*row.Schema][]bool{}}
+	return &summarizer{First: sequence, forgets: forgets, columns: map[*row.Schema][]bool{}}
 }
 
 // fits reports whether the summary has room for a batch with that many events.

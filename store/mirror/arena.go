@@ -1,5 +1,7 @@
 package mirror
 
+import "slices"
+
 import "unsafe"
 
 // arena allocates memory for rows: one allocation serves many rows. Chunks are never reused, so the rows that a batch
@@ -26,7 +28,7 @@ func (a *arena) take(n int) []byte {
 // keep reserves b and returns it. b is the slice that take returned last, with bytes appended within its capacity.
 func (a *arena) keep(b []byte) []byte {
 	a.free = a.free[len(b):len(b):cap(a.free)]
-	return b[:len(b):len(b)]
+	return slices.Clip(b)
 }
 
 // copy returns a copy of b.

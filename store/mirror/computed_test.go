@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -100,8 +101,8 @@ func TestComputedIndexesFollowChangesAndThePast(t *testing.T) {
 	defer snap.Close()
 	past, err := snap.Past([]uint32{1})
 	must(t, err)
-	for i := len(events) - 1; i >= 0; i-- {
-		must(t, past.Undo(events[i]))
+	for i, event := range slices.Backward(events) {
+		must(t, past.Undo(event))
 		want(t, fmt.Sprint("before change ", i), state(snap), states[i:i+1])
 	}
 }

@@ -28,7 +28,7 @@ type keyPeriod struct {
 
 // moved returns the lineage after the row got another key, by a transaction that committed at lsn.
 func (l formerKeys) moved(oldKey string, lsn pglogrepl.LSN) formerKeys {
-	stays := append(l.stays[:len(l.stays):len(l.stays)], keyPeriod{from: l.from, until: lsn, key: oldKey})
+	stays := append(slices.Clip(l.stays), keyPeriod{from: l.from, until: lsn, key: oldKey})
 	return formerKeys{from: lsn, stays: stays}
 }
 

@@ -83,12 +83,12 @@ func place(s *row.Schema, name string, versions Versions) int {
 		return i
 	}
 	all := versions.Versions(s.OID)
-	for i := len(all) - 1; i >= 0; i-- {
-		was := all[i].Column(name)
+	for _, a := range slices.Backward(all) {
+		was := a.Column(name)
 		if was < 0 {
 			continue
 		}
-		if now, presence := s.Place(&all[i].Columns[was]); presence == row.Present {
+		if now, presence := s.Place(&a.Columns[was]); presence == row.Present {
 			return now
 		}
 	}

@@ -80,7 +80,7 @@ func (d *daemon) measureReads(ctx context.Context, name string, path func(n int)
 	ofSink, ofServer := sample{phase: stored}.rate(), sample{phase: served}.rate()
 	return []sample{
 		{
-			Name: "limit " + name, Sink: name, Limit: "limit", Apart: true, phase: phase{Operations: 1, Seconds: 1/ofSink + 1/ofServer},
+			Name: "limit " + name, Sink: name, Limit: "limit", Apart: true, Operations: 1, Seconds: 1/ofSink + 1/ofServer,
 			About: fmt.Sprintf("%d clients: the sink %s/s, a bare HTTP server %s/s", idClients, thousands(ofSink), thousands(ofServer)),
 		},
 		{Name: "query " + name, Sink: name, Apart: true, phase: own, About: "the same through the API"},

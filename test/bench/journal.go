@@ -153,8 +153,8 @@ func catalog(ctx context.Context, url string, tables ...string) ([]*row.Schema, 
 // close closes what is open, the last first.
 func (p *path) close() error {
 	var errs []error
-	for i := len(p.closers) - 1; i >= 0; i-- {
-		errs = append(errs, p.closers[i]())
+	for _, v := range slices.Backward(p.closers) {
+		errs = append(errs, v())
 	}
 	return errors.Join(errs...)
 }

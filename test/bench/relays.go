@@ -160,5 +160,5 @@ func (d *relayDaemon) consumers(count int) (lines []string) {
 
 // configure writes the configuration of the daemon.
 func (d *relayDaemon) configure(consumers []string) error {
-	return os.WriteFile(d.configFile(), append(d.config[:len(d.config):len(d.config)], strings.Join(consumers, "")...), 0o600)
+	return os.WriteFile(d.configFile(), append(slices.Clip(d.config), strings.Join(consumers, "")...), 0o600)
 }

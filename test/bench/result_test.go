@@ -11,7 +11,7 @@ func runsOf(seconds ...[3]float64) [][]sample {
 	var runs [][]sample
 	for _, s := range seconds {
 		at := func(i int) phase {
-			return phase{Seconds: s[i], Operations: 1000, usage: usage{CPUSeconds: s[i] / 2, PeakBytes: int64(s[i] * (1 << 20))}}
+			return phase{Seconds: s[i], Operations: 1000, CPUSeconds: s[i] / 2, PeakBytes: int64(s[i] * (1 << 20))}
 		}
 		journey := at(2).sample("redis", "one view")
 		journey.Sink, journey.Documents = sinkRedis, 900

@@ -32,7 +32,7 @@ func (p *PatroniCluster) newMember(ctx context.Context, name, bin string) (*patr
 	if err != nil {
 		return nil, err
 	}
-	m := &patroniMember{name: name, Cluster: servers.Cluster{Bin: bin, Dir: dir, Data: filepath.Join(dir, "data"), Password: p.password}}
+	m := &patroniMember{name: name, Bin: bin, Dir: dir, Data: filepath.Join(dir, "data"), Password: p.password}
 	m.patroni, err = servers.StartDaemon(ctx, p.host, servers.Spec{
 		Name:  "patroni-" + name,
 		Dir:   dir,

@@ -158,7 +158,7 @@ func TestFirstRule(t *testing.T) {
 func (w *liveWorld) pagesThrough(caller string, nodes ...*installation) {
 	w.t.Helper()
 	const path = "/v1/views/task/search"
-	want := w.truth(&subscriber{taskQuery: taskQuery{view: "task", where: "true"}, caller: caller})
+	want := w.truth(&subscriber{view: "task", where: "true", caller: caller})
 	got, query := documents{}, url.Values{"sort": {"rank"}, "size": {"4"}}
 	a := w.answer(nodes[0], caller, path, w.in.position(), query)
 	for n := 1; ; n++ {

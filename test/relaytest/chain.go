@@ -131,9 +131,8 @@ func (c *Chain) commit(events []event.Event) {
 	}
 	n := c.Appended + 1
 	c.Appended += len(events)
-	_, err := c.Journal.Append(c.t.Context(), []journal.Part{{Complete: true, Events: events, Transaction: event.Transaction{
-		XID: uint32(n), CommitLSN: pglogrepl.LSN(n * 1000), EndLSN: pglogrepl.LSN(n*1000 + 50), CommitTime: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC),
-	}}})
+	_, err := c.Journal.Append(c.t.Context(), []journal.Part{{Complete: true, Events: events,
+		XID: uint32(n), CommitLSN: pglogrepl.LSN(n * 1000), EndLSN: pglogrepl.LSN(n*1000 + 50), CommitTime: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)}})
 	must(c.t, err)
 }
 

@@ -41,7 +41,7 @@ func vectors(t *testing.T, open Open) {
 		wantSame(t, what, []any{described(answer, ""), *answer.Pending, append([]string{}, ids...)}, []any{best, len(pending), append([]string{}, pending...)})
 	}
 	wantState("a document without a common word", "hybrid 8")
-	wantSame(t, "pages", idsOf(s.follow(t, searchbox.Request{Share: 0.5, Query: query.Query{Typed: text("lamp").Typed, Size: 4}})), idsOf(s.find(t, meaning("lamp", 0.5)).Hits))
+	wantSame(t, "pages", idsOf(s.follow(t, searchbox.Request{Share: 0.5, Typed: text("lamp").Typed, Size: 4})), idsOf(s.find(t, meaning("lamp", 0.5)).Hits))
 
 	stool := product{ID: 8, Name: "Stool", pending: true}
 	s.put(t, stool, product{ID: 10, pending: true}, product{ID: 11})

@@ -46,7 +46,7 @@ func numbers(t *testing.T, open Open) {
 	t.Run("places", func(t *testing.T) { s.places(t, random, all) })
 	t.Run("pages", func(t *testing.T) {
 		for _, sort := range [][]query.Sort{nil, {{Field: "price"}}, {{Field: "added", Descending: true}}} {
-			ids := idsOf(s.turn(t, searchbox.Request{Query: query.Query{Sort: sort, Size: 40}}))
+			ids := idsOf(s.turn(t, searchbox.Request{Sort: sort, Size: 40}))
 			wantSame(t, fmt.Sprint("distinct documents by ", sort), []int{len(ids), len(slices.Compact(sorted(ids)))}, []int{len(all), len(all)})
 		}
 	})
@@ -123,7 +123,7 @@ func (s *shop) places(t *testing.T, random *rand.Rand, all []product) {
 		if i >= len(centres) {
 			near.Within = oneOf(random, 0, 0, 9e6, 3e7)
 		}
-		hits := s.follow(t, searchbox.Request{Query: query.Query{Near: near, Sort: []query.Sort{{Field: query.DistanceField}}, Size: 70}})
+		hits := s.follow(t, searchbox.Request{Near: near, Sort: []query.Sort{{Field: query.DistanceField}}, Size: 70})
 		last, ids := 0.0, idsOf(hits)
 		for _, hit := range hits {
 			id, err := strconv.Atoi(hit.ID)

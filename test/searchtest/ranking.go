@@ -74,7 +74,7 @@ func ranking(t *testing.T, open Open) {
 		}
 		if r.Size = 25; round%2 == 0 {
 			r.Sort = []query.Sort{{Field: "price", Descending: round%4 == 0}, {Field: "_score"}}
-			answer = s.find(t, searchbox.Request{Query: query.Query{Typed: r.Typed, Sort: r.Sort, Size: 200}})
+			answer = s.find(t, searchbox.Request{Typed: r.Typed, Sort: r.Sort, Size: 200})
 		}
 		wantSame(t, r.Typed.Text+" by cursors", idsOf(s.follow(t, r)), idsOf(answer.Hits))
 		wantSame(t, r.Typed.Text+" by numbers", idsOf(s.turn(t, r)), idsOf(answer.Hits))

@@ -163,7 +163,7 @@ func (s *shop) write(t *testing.T, version event.Offset, docs ...views.Document)
 // text returns the request for a typed text. A * at its end stands for prefix=true.
 func text(typedText string) searchbox.Request {
 	typedText, prefix := strings.CutSuffix(typedText, "*")
-	return searchbox.Request{Query: query.Query{Typed: &typed.Input{Text: typedText, Prefix: prefix}, Size: 200}}
+	return searchbox.Request{Typed: &typed.Input{Text: typedText, Prefix: prefix}, Size: 200}
 }
 
 func filtered(t *testing.T, r searchbox.Request, filter string) searchbox.Request {

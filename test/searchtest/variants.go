@@ -53,7 +53,7 @@ func variants(t *testing.T, open Open) {
 	t.Run("swedish", func(t *testing.T) {
 		s := shopIn(t, open, "swedish", map[int]string{1: "Säng", 2: "Sång", 3: "Sången", 4: "Trådlös", 5: "Trådlöst"})
 		s.wantFoundAsTyped(t, map[string]string{"sång": "all 2>3>1", "säng": "all 1>2>3", "sang": "all 1 2 3", "trådlösa": "all 4 5", "trådlöst": "all 5>4"})
-		wantSame(t, "q", described(s.find(t, searchbox.Request{Query: query.Query{Text: "trådlöst"}}), ""), "4 5")
+		wantSame(t, "q", described(s.find(t, searchbox.Request{Text: "trådlöst"}), ""), "4 5")
 	})
 }
 

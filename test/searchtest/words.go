@@ -113,7 +113,7 @@ func (s *shop) syntax(t *testing.T) {
 		// The most words, with a level for each.
 		"sofa " + strings.Repeat("red | zzz ", 63) + "| chess": "1 6",
 	} {
-		wantSame(t, "q="+q, described(s.find(t, searchbox.Request{Query: query.Query{Text: q}}), ""), want)
+		wantSame(t, "q="+q, described(s.find(t, searchbox.Request{Text: q}), ""), want)
 	}
 }
 

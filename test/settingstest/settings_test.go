@@ -123,7 +123,7 @@ func settingsAndKinds() (settings, kinds []string) {
 	}
 	for f := range reflect.TypeFor[config.Relay]().Fields() {
 		var only config.Relay
-		if field, ok := reflect.ValueOf(&only).Elem().FieldByIndex(f.Index).Addr().Interface().(*config.Secret); ok {
+		if field, ok := reflect.TypeAssert[*config.Secret](reflect.ValueOf(&only).Elem().FieldByIndex(f.Index).Addr()); ok {
 			*field = config.NewSecret("address")
 		}
 		if kind, _ := only.Target(); kind != "" {

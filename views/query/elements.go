@@ -36,7 +36,7 @@ func (f *PlannedFilter) sharedList() (list string) {
 // impliedBraces returns those of filters that one element of a list must meet, as a group.
 func impliedBraces(filters []PlannedFilter, list string) PlannedFilter {
 	shared := slices.DeleteFunc(slices.Clone(filters), func(f PlannedFilter) bool { return f.sharedList() != list })
-	return PlannedFilter{Filter: Filter{Op: Element, Field: list}, Planned: [][]PlannedFilter{shared}}
+	return PlannedFilter{Op: Element, Field: list, Planned: [][]PlannedFilter{shared}}
 }
 
 // Conditions returns Filters with the implied braces around several conditions. So an engine can translate each filter

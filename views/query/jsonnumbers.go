@@ -49,7 +49,7 @@ func (p *Plan) compareNumbers(f *PlannedFilter) {
 	switch {
 	case f.Op > Lte || !slices.ContainsFunc(f.Values, isNumber):
 	case f.On.Keyed && p.Fields.Numbers:
-		f.Numbers = &PlannedFilter{Filter: Filter{Field: f.Field, Op: f.Op}, On: f.On.numbers()}
+		f.Numbers = &PlannedFilter{Field: f.Field, Op: f.Op, On: f.On.numbers()}
 		f.Numbers.Values = slices.DeleteFunc(slices.Clone(f.Values), func(value string) bool { return !isNumber(value) })
 	case f.On.Keyed:
 		p.noteText(f.On, p.Fields.NumbersObstacle)

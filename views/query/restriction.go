@@ -65,7 +65,7 @@ func (c *Catalog) planConditions(conditions []Filter) ([]PlannedFilter, error) {
 			return nil, ErrNotPrepared
 		}
 		values := slices.DeleteFunc(append([]string{}, condition.Values...), func(value string) bool { return f.check(value, In) != nil })
-		planned[i] = PlannedFilter{Filter: Filter{Field: condition.Field, Op: In, Values: values}, On: f}
+		planned[i] = PlannedFilter{Field: condition.Field, Op: In, Values: values, On: f}
 		if planned[i].compareAsSQL() != nil {
 			return nil, ErrNotPrepared
 		}

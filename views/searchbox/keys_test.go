@@ -17,7 +17,7 @@ func TestKeysAreCountedOnce(t *testing.T) {
 		}
 		return result, nil
 	}}
-	answer, err := b.Search(t.Context(), Request{Query: query.Query{Facets: []string{"attrs.*", "attrs.*"}}})
+	answer, err := b.Search(t.Context(), Request{Facets: []string{"attrs.*", "attrs.*"}})
 	if err != nil || searches != 2 || len(answer.Facets) != 3 {
 		t.Errorf("%d searches give %+v, %v", searches, answer, err)
 	}

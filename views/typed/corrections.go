@@ -127,7 +127,7 @@ func (r *reader) withMistakes(mistakes int) func(Doubt) (Typo, bool) {
 // stemAsTypo returns the stem of an unknown word. "chiars" is too far from "chair", but its stem is not.
 func (r *reader) stemAsTypo(d Doubt) (Typo, bool) {
 	w := r.words[d.Word]
-	stem, ok := typoOf(word{Word: words.Word{Spelling: w.Term}}, d, false, 2)
+	stem, ok := typoOf(word{Spelling: w.Term}, d, false, 2)
 	return stem, ok && w.Term != w.Spelling && !d.isKnown()
 }
 

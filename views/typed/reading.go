@@ -102,7 +102,7 @@ func (r *reader) isKeywords() bool { return len(r.words) <= keywordsMax }
 // Read answers the step Correct. If Input.Reading has doubts, as it has when it comes from JSON, Read only finds their
 // corrections again.
 func (in *Input) Read(ctx context.Context, scope match.Scope, index Index) (Reading, error) {
-	r := &reader{counter: counter{index: index, limit: selectedEnough}, in: *in, scope: scope, analyzer: scope.Settings.Analyzer()}
+	r := &reader{index: index, limit: selectedEnough, in: *in, scope: scope, analyzer: scope.Settings.Analyzer()}
 	r.in.Reading = Reading{Groups: in.Reading.Groups, visible: scope.Visible()}
 	r.table, r.words = in.Synonyms.in(r.analyzer), r.in.words(r.analyzer)
 	if r.isKeywords() {

@@ -117,7 +117,7 @@ func TestBeginningsLoseNoWord(t *testing.T) {
 	}
 	for _, text := range []string{"abcab", "aabbc", "cbacca"} {
 		for _, incomplete := range []bool{false, true} {
-			typo, _ := typoOf(word{Word: words.Word{Spelling: text}, incomplete: incomplete}, Doubt{}, true, 2)
+			typo, _ := typoOf(word{Spelling: text, incomplete: incomplete}, Doubt{}, true, 2)
 			for _, spelling := range spellings {
 				mistakes := match.Mistakes(text, spelling)
 				for n := 0; incomplete && n < len(spelling); n++ {

@@ -99,11 +99,10 @@ func configureDemo(t *testing.T, out io.Writer) *demonstration {
 	t.Helper()
 	ctx, server := t.Context(), devstack.PostgresServer(t, servers.PostgresOptions{})
 	log := slog.New(slog.NewTextHandler(failing{t}, &slog.HandlerOptions{Level: slog.LevelError}))
-	c := &demonstration{Options: Options{
+	c := &demonstration{
 		Workers: 2, Seed: testplan.Seed(t), Listen: FreeAddress(ctx, "127.0.0.1:0"), Out: out,
 		Log:      func(config.Log) *slog.Logger { return log },
-		Progress: func(string, string) capture.Progress { return noProgress{} },
-	}}
+		Progress: func(string, string) capture.Progress { return noProgress{} }}
 	database, err := c.createShop(ctx, server.URL())
 	must(t, err)
 	c.partners, err = startPartners(ctx, &c.Options)
@@ -123,13 +122,13 @@ func runTraffic(t *testing.T, c *demonstration, pool *pgxpool.Pool, n int64) (st
 	var begun atomic.Int64
 	var running sync.WaitGroup
 	held := make(chan error, c.Workers+1)
-	load := &plausibleTraffic{LoopConfig: shop.LoopConfig{Pool: pool, Workers: c.Workers, Seed: c.Seed, Hold: func(ctx context.Context) error {
+	load := &plausibleTraffic{Pool: pool, Workers: c.Workers, Seed: c.Seed, Hold: func(ctx context.Context) error {
 		if begun.Add(1) > n {
 			held <- nil
 			<-ctx.Done()
 		}
 		return ctx.Err()
-	}}}
+	}}
 	running.Go(func() {
 		err := c.partners.alongside(ctx, pool, "http://"+c.Listen, load.Run)
 		if !errors.Is(err, context.Canceled) {

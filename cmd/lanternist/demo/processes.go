@@ -36,7 +36,7 @@ func startPartners(ctx context.Context, o *Options) (*partners, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start the shop's services: %w", err)
 	}
-	p := &partners{Partners: shop.Partners{Failing: 0.1, LeaveOpen: o.Once, Seed: o.Seed}, url: "http://" + listener.Addr().String()}
+	p := &partners{Failing: 0.1, LeaveOpen: o.Once, Seed: o.Seed, url: "http://" + listener.Addr().String()}
 	mux := http.NewServeMux()
 	mux.Handle("/", &p.Partners)
 	mux.HandleFunc("/fraud", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })

@@ -55,7 +55,7 @@ func TestStartWithoutBindingsAfterASwap(t *testing.T) {
 		"a new consumer":             {"relay.new", ab, []int16{2}},
 	} {
 		must(jsonrecord.Write(ctx, store, "ingest/shape/9", cdc.Shape{Definition: c.atStop}))
-		def := &kind.Definition{Object: plan.Object{Name: c.object}}
+		def := &kind.Definition{Name: c.object}
 		tables, err := BindColumns(ctx, h, kind.Target{Config: &config.Config{}, Now: oneTable{table: ba}}, def, []string{"a"})
 		must(err)
 		if got := tables.Bindings.Numbers["1/a"]; !slices.Equal(got, c.want) {

@@ -1,6 +1,7 @@
 package pattern
 
 import (
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -46,10 +47,10 @@ func (f foldedText) cutPrefix(text string) (rest string, ok bool) {
 }
 
 func (f foldedText) isSuffixOf(text string) bool {
-	for i := len(f) - 1; i >= 0; i-- {
-		rest, ok := strings.CutSuffix(text, f[i].lower)
+	for _, v := range slices.Backward(f) {
+		rest, ok := strings.CutSuffix(text, v.lower)
 		if !ok {
-			if rest, ok = strings.CutSuffix(text, f[i].upper); !ok {
+			if rest, ok = strings.CutSuffix(text, v.upper); !ok {
 				return false
 			}
 		}

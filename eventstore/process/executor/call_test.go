@@ -37,7 +37,7 @@ func TestResponses(t *testing.T) {
 		{"/400 /402 /404 /422", refused}, {"200 /../200 /%2e%2e/200 /200#a /%zz " + server.URL, refused},
 	} {
 		for path := range strings.FieldsSeq(test.paths) {
-			one := &call{request: request{Key: "k", Request: process.Request{HTTP: &process.HTTPRequest{Method: http.MethodPost, Path: path}}}}
+			one := &call{Key: "k", HTTP: &process.HTTPRequest{Method: http.MethodPost, Path: path}}
 			if o := c.send(t.Context(), one); o.class != test.want || o.class == failed && o.wait != 7*time.Second {
 				t.Errorf("%s: %+v, want %s", path, o, test.want)
 			}

@@ -12,7 +12,7 @@ import (
 )
 
 func TestRotation(t *testing.T) {
-	one := &call{request: request{Key: "k", Request: process.Request{HTTP: &process.HTTPRequest{Method: http.MethodPost, Path: "/pay", Body: []byte("{}")}}}}
+	one := &call{Key: "k", HTTP: &process.HTTPRequest{Method: http.MethodPost, Path: "/pay", Body: []byte("{}")}}
 	for _, inURL := range []bool{false, true} {
 		s := outgoingtest.NewService(t, func(_ http.ResponseWriter, r *http.Request) {
 			if body, _ := io.ReadAll(r.Body); string(body) != "{}" || r.URL.Path != "/pay" || r.Header.Get("Idempotency-Key") != "k" {

@@ -46,7 +46,7 @@ func TestSlowFunctionIsCancelledAndRetried(t *testing.T) {
 func TestRetryAfterEndsAfterAnHour(t *testing.T) {
 	for seconds, want := range map[string]time.Duration{"3599": time.Hour - time.Second, "3601": time.Hour, "360000": time.Hour} {
 		answer := &http.Response{StatusCode: http.StatusTooManyRequests, Header: http.Header{"Retry-After": {seconds}}, Body: http.NoBody}
-		one := &call{request: request{Request: process.Request{HTTP: &process.HTTPRequest{}}}}
+		one := &call{HTTP: &process.HTTPRequest{}}
 		if o := readOutcome(answer, one, nil); o.wait != want {
 			t.Errorf("%s: %+v", seconds, o)
 		}

@@ -19,7 +19,7 @@ func TestLogHasNoAnswerOfAService(t *testing.T) {
 	var log strings.Builder
 	r.x.log = slog.New(slog.NewTextHandler(&log, nil))
 
-	one := &call{request: request{Key: "k", Request: process.Request{HTTP: &process.HTTPRequest{Method: http.MethodPost, Path: "/"}}}}
+	one := &call{Key: "k", HTTP: &process.HTTPRequest{Method: http.MethodPost, Path: "/"}}
 	o := newClient(Service{URL: server.URL, Timeout: time.Minute, IdempotencyHeader: "Request-Id"}).send(t.Context(), one)
 	r.must(r.x.finish(t.Context(), one, o))
 	stuck := &plan{of: &instance{at: &process.Instance{}}, after: &process.Instance{Status: process.Stuck, Reason: o.reason}}

@@ -30,7 +30,7 @@ func (p *plan) isEmpty() bool { return p.Events == nil && p.Set == nil && p.Inst
 // plan decides about inputs. Without any, it adapts the instance to the definition. With a failure, the inputs only
 // make the instance stuck. plan does no I/O and does not change the instance.
 func (d *Decider) plan(i *instance, inputs []process.Input, failure error) *plan {
-	p := &plan{change: change{Stream: i.stream, Expected: &i.at.Version}, decider: d, of: i, after: i.at, early: slices.Clone(i.early)}
+	p := &plan{Stream: i.stream, Expected: &i.at.Version, decider: d, of: i, after: i.at, early: slices.Clone(i.early)}
 	if d.Rename != nil {
 		at := *i.at
 		at.Kept, at.Failed = d.renamed(at.Kept), d.renamed(at.Failed)

@@ -74,7 +74,7 @@ func (i *Inspector) Overview(ctx context.Context, status process.Status, limit i
 		return o, err
 	}
 	for _, p := range i.executor.Processes() {
-		s, found := ProcessSummary{Name: p.Name, Start: p.Start, States: []StateCount{}}, pager{Filter: Filter{Status: status, Limit: limit}}
+		s, found := ProcessSummary{Name: p.Name, Start: p.Start, States: []StateCount{}}, pager{Status: status, Limit: limit}
 		s.Paused = slices.ContainsFunc(o.Pauses, func(z executor.Pause) bool { return z.Kind == executor.KindProcess && z.Name == p.Name })
 		if err := i.scan(ctx, p.Name, func(r InstanceRow) {
 			s.count(r)

@@ -81,8 +81,8 @@ func (i *Inspector) Show(ctx context.Context, name, key string) (*InstanceDetail
 		return nil, err
 	}
 	d := &InstanceDetail{
-		InstanceRow: InstanceRow{Process: name, Key: key, State: at.State, Status: at.Status, Since: at.Since.UTC(), Due: at.Deadline(), Reason: at.Reason},
-		Stream:      p.Stream(key), Version: at.Version, Columns: at.Columns,
+		Process: name, Key: key, State: at.State, Status: at.Status, Since: at.Since.UTC(), Due: at.Deadline(), Reason: at.Reason,
+		Stream: p.Stream(key), Version: at.Version, Columns: at.Columns,
 		CorrelationID: at.Start.CorrelationID, TraceParent: at.Start.Trace.Parent, Metadata: at.Start.Metadata,
 	}
 	d.setOverdue(time.Now())
@@ -126,7 +126,7 @@ func (d *InstanceDetail) Recording() (*process.Recording, error) {
 	r := &process.Recording{Key: d.Key, Inputs: d.Inputs}
 	for _, e := range d.History {
 		r.Events = append(r.Events, eventstore.Recorded{
-			Event: eventstore.Event{ID: e.ID, Type: e.Type, Data: e.Data, CausationID: e.Cause}, Version: e.Version, RecordedAt: e.Time,
+			ID: e.ID, Type: e.Type, Data: e.Data, CausationID: e.Cause, Version: e.Version, RecordedAt: e.Time,
 		})
 	}
 	if int64(len(r.Events)) < d.Version {

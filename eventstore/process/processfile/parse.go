@@ -26,7 +26,7 @@ const maxColumns = 100
 // Parse reads the processes of one file, one per YAML document. file is only for messages. The error is views.Problems,
 // with every mistake.
 func Parse(file string, data []byte) ([]*process.Process, error) {
-	p := &parser{Walker: yamlfile.Walker{File: file}}
+	p := &parser{File: file}
 	roots := p.Documents(data)
 	var all []*process.Process
 	for _, root := range roots {

@@ -50,7 +50,7 @@ func (p *parser) wait(s *process.State, n *yaml.Node, what string) {
 	s.Awaits = true
 	p.Pairs(n, what+", which waits for a time,", []string{process.WaitTimer, "when"}, func(key, value *yaml.Node) {
 		if key.Value == process.WaitTimer {
-			s.After = []*process.StateTimer{{Name: process.WaitTimer, Time: p.time(value, what+".at"), Reaction: process.Reaction{Line: value.Line}}}
+			s.After = []*process.StateTimer{{Name: process.WaitTimer, Time: p.time(value, what+".at"), Line: value.Line}}
 		}
 	})
 }

@@ -65,7 +65,7 @@ type expectation struct {
 
 // ParseTests reads a file with tests and the definition that it names. The error is views.Problems, with every mistake.
 func ParseTests(file string, data []byte) ([]*Test, error) {
-	p := &parser{Walker: yamlfile.Walker{File: file}}
+	p := &parser{File: file}
 	roots := p.Documents(data)
 	var tests []*Test
 	var definitions views.Problems

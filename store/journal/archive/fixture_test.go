@@ -65,9 +65,7 @@ func text(values ...string) row.Row {
 // record is at n*1000; it committed n seconds after the epoch.
 func transaction(r *rand.Rand, n, events, size int) journal.Part {
 	p := journal.Part{
-		Transaction: event.Transaction{
-			XID: uint32(n), CommitLSN: pglogrepl.LSN(n * 1000), EndLSN: pglogrepl.LSN(n*1000 + 50), CommitTime: epoch.Add(time.Duration(n) * time.Second),
-		},
+		XID: uint32(n), CommitLSN: pglogrepl.LSN(n * 1000), EndLSN: pglogrepl.LSN(n*1000 + 50), CommitTime: epoch.Add(time.Duration(n) * time.Second),
 		Complete: true,
 	}
 	for i := range events {

@@ -69,10 +69,8 @@ func appendPlace(dst []byte, at uint64, h *blockHeader, ending []byte) []byte {
 func readPlace(b []byte) (place, error) {
 	be := binary.BigEndian
 	p := place{
-		at: be.Uint64(b),
-		blockHeader: blockHeader{
-			packed: be.Uint32(b[8:]), raw: be.Uint32(b[12:]), entries: be.Uint32(b[16:]), first: be.Uint64(b[20:]), crc: be.Uint32(b[28:]),
-		},
+		at:     be.Uint64(b),
+		packed: be.Uint32(b[8:]), raw: be.Uint32(b[12:]), entries: be.Uint32(b[16:]), first: be.Uint64(b[20:]), crc: be.Uint32(b[28:]),
 	}
 	var err error
 	p.ending, err = journal.ReadEntryHeader(b[32:])

@@ -25,9 +25,9 @@ func (none) Schema(uint32) (*row.Schema, bool) { return nil, false }
 // message returns the n-th transaction, with one logical message.
 func message(n int) []journal.Part {
 	return []journal.Part{{
-		Transaction: event.Transaction{XID: uint32(n), CommitLSN: pglogrepl.LSN(n * 100), EndLSN: pglogrepl.LSN(n*100 + 50), CommitTime: time.Unix(int64(n), 0)},
-		Complete:    true,
-		Events:      []event.Event{{Op: event.Message, Prefix: "test", Content: fmt.Appendf(nil, "message %d", n)}},
+		XID: uint32(n), CommitLSN: pglogrepl.LSN(n * 100), EndLSN: pglogrepl.LSN(n*100 + 50), CommitTime: time.Unix(int64(n), 0),
+		Complete: true,
+		Events:   []event.Event{{Op: event.Message, Prefix: "test", Content: fmt.Appendf(nil, "message %d", n)}},
 	}}
 }
 

@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/lanternist/lanternist/internal/disk"
 )
@@ -95,7 +96,7 @@ func newIdentity(master cipher.AEAD) (identity, error) {
 		return n, err
 	}
 	bound := append([]byte(identityMagic), n.id[:]...)
-	n.stored = append(bound[:len(bound):len(bound)], master.Seal(nil, nil, n.hashes, bound)...)
+	n.stored = append(slices.Clip(bound), master.Seal(nil, nil, n.hashes, bound)...)
 	return n, nil
 }
 

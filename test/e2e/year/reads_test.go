@@ -98,7 +98,7 @@ func redisCheck(y *world) func() error {
 
 // read makes one of several kinds of reads. Each must find a document, except that of a forbidden one.
 func (r *reads) read(n *node, view string, turn int) {
-	f := failedRead{span: span{from: time.Now()}, node: n, view: view, caller: []string{operator, customer}[turn%2]}
+	f := failedRead{from: time.Now(), node: n, view: view, caller: []string{operator, customer}[turn%2]}
 	var page struct{ Documents []struct{ Document order } }
 	var one order
 	switch turn % 10 {
