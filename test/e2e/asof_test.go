@@ -377,7 +377,8 @@ func (in *installation) gone(name string) {
 	if len(indices) > 0 {
 		in.t.Errorf("%s is in Elasticsearch: %v", name, indices)
 	}
-	if keys := in.redisKeys(in.cachePrefix + "{" + name + "}:"); len(keys) > 0 {
+	isTerm := func(key string) bool { return strings.HasSuffix(key, "}:term") } // it refuses late writes, and then expires
+	if keys := slices.DeleteFunc(in.redisKeys(in.cachePrefix+"{"+name+"}:"), isTerm); len(keys) > 0 {
 		in.t.Errorf("%s is in Redis: %q", name, keys)
 	}
 }
