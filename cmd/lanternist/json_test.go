@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi/wire"
-	"github.com/lanternist/lanternist/internal/output"
-	"github.com/lanternist/lanternist/projectors"
 )
 
 func TestJSONIsAskedFor(t *testing.T) {

@@ -15,7 +15,6 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/delivery/consumers"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/httpapi/wire"
 	"github.com/lanternist/lanternist/internal/row"
 )
 

@@ -13,7 +13,6 @@ import (
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/store/control"
-	"github.com/lanternist/lanternist/views/plan"
 )
 
 // oneTable is a state in which one table is captured.
