@@ -13,7 +13,7 @@ import (
 func TestNoOtherPackageBuildsClients(t *testing.T) {
 	creation := regexp.MustCompile(`(?m)[^*\w](http\.(Client|Transport)|tls\.Config)([{)]|$)`)
 	exempt := regexp.MustCompile(`^(\..+|clients?|examples|internal/(servers|outgoing))$|test(data|\.go)?$`)
-	const server = "httpapi/route/connections.go"
+	const server, inProcess = "httpapi/route/connections.go", "cmd/lanternist/remote/inprocess.go" // they open no connection
 	root := os.DirFS("../..")
 	err := fs.WalkDir(root, ".", func(path string, entry fs.DirEntry, err error) error {
 		switch {
@@ -21,7 +21,7 @@ func TestNoOtherPackageBuildsClients(t *testing.T) {
 			return err
 		case exempt.MatchString(path) && entry.IsDir():
 			return fs.SkipDir
-		case exempt.MatchString(path), path == server, !strings.HasSuffix(path, ".go"):
+		case exempt.MatchString(path), path == server, path == inProcess, !strings.HasSuffix(path, ".go"):
 			return nil
 		}
 		text, err := fs.ReadFile(root, path)
