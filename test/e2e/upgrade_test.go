@@ -22,7 +22,7 @@ import (
 const newestRelease = "d7bf090"
 
 func TestUpgrade(t *testing.T) {
-	testplan.Subject(t, "upgrades")
+	testplan.Subject(t, "migrations/upgrade")
 	t.Parallel()
 	release := releaseBinary(t, newestRelease)
 	for name, run := range map[string]func(*testing.T, string){"views": upgradeViews, "cluster": upgradeCluster} {
