@@ -21,6 +21,7 @@ import (
 	"github.com/lanternist/lanternist/daemon/config"
 	"github.com/lanternist/lanternist/daemon/kind"
 	"github.com/lanternist/lanternist/daemon/kind/events"
+	"github.com/lanternist/lanternist/daemon/stores"
 	"github.com/lanternist/lanternist/delivery/envelopes"
 	"github.com/lanternist/lanternist/delivery/queue"
 	"github.com/lanternist/lanternist/event"
@@ -136,6 +137,7 @@ func (m *consumerModel) start(t modelConsumers, killAt int) *modelDaemon {
 	m.openObjects = func(p *modelDaemon) (err error) {
 		h := p.host
 		h.Config, h.Sealing.Schemas = m.load(t), m.registry
+		h.Withholding = stores.NewWithholding(h.Config, m.registry)
 		h.rules, err = events.OpenRules(p.ctx, h.Host)
 		m.check(err)
 		h.consumers, err = events.NewConsumers(h.Config, h.rules.Contracts())

@@ -6,7 +6,6 @@ import (
 
 	"github.com/lanternist/lanternist/daemon/sensitive"
 	"github.com/lanternist/lanternist/internal/diag"
-	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/store/control"
 	"github.com/lanternist/lanternist/store/erasure"
 	"github.com/lanternist/lanternist/store/journal"
@@ -30,8 +29,7 @@ type Sealing struct {
 // openSealing opens the keys. They are in the control store in a cluster, with a journal in Postgres, and after they
 // were once copied there. Otherwise they are in their folder.
 func openSealing(ctx context.Context, s *Stores) error {
-	s.Withholding = &Withholding{registry: s.Registry}
-	s.Withholding.now.Store(&columnList{cfg: s.cfg, secrets: sensitive.SecretsOf(s.cfg), excludes: func(*row.Schema, *row.Column) bool { return false }})
+	s.Withholding = NewWithholding(s.cfg, s.Registry)
 	s.Sealing.Schemas = s.Withholding
 	c := s.cfg.Privacy
 	if err := ReadExclusions(ctx, s); err != nil || c == nil {

@@ -48,6 +48,13 @@ type reading struct {
 	excluded, secrets []string // names of columns, which need not be stored
 }
 
+// NewWithholding returns a Withholding with the secrets of a configuration. ReadExclusions adds the excluded columns.
+func NewWithholding(cfg *config.Config, registry *schemas.Registry) *Withholding {
+	w := &Withholding{registry: registry}
+	w.now.Store(&columnList{cfg: cfg, secrets: sensitive.SecretsOf(cfg), excludes: func(*row.Schema, *row.Column) bool { return false }})
+	return w
+}
+
 // Schema implements journal.Schemas.
 func (w *Withholding) Schema(id uint32) (*row.Schema, bool) {
 	s, ok := w.registry.Schema(id)
