@@ -14,7 +14,6 @@ import (
 	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/views"
-	"github.com/lanternist/lanternist/views/starter"
 	"github.com/lanternist/lanternist/views/trust"
 )
 
@@ -55,7 +54,7 @@ func (d *Deployment) declareFirstColumns(defs []*views.Definition, tables []*row
 func releaseSecrets(ctx context.Context, r *reconciler) error {
 	now, registry := r.state.get(), r.stores.Registry
 	tables := slices.DeleteFunc(slices.Clone(now.tables.captured()), func(s *row.Schema) bool {
-		return !slices.ContainsFunc(s.Columns, func(c row.Column) bool { return !c.Unused() && starter.WasSecret(&c, registry.Lineage(s.OID)) })
+		return !slices.ContainsFunc(s.Columns, func(c row.Column) bool { return !c.Unused() && views.WasSecret(&c, registry.Lineage(s.OID)) })
 	})
 	if len(tables) > 0 {
 		users, _ := now.columnUsers()
@@ -65,7 +64,7 @@ func releaseSecrets(ctx context.Context, r *reconciler) error {
 		}
 		registry.SetUse(r.columns.readers.With(append(users, kept...), registry, now.waiting().files()...))
 		for _, s := range tables {
-			if err := registry.Release(ctx, s.OID, func(c *row.Column) bool { return starter.WasSecret(c, registry.Lineage(s.OID)) }); err != nil {
+			if err := registry.Release(ctx, s.OID, func(c *row.Column) bool { return views.WasSecret(c, registry.Lineage(s.OID)) }); err != nil {
 				return err
 			}
 		}

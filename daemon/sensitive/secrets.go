@@ -7,7 +7,7 @@ import (
 	"github.com/lanternist/lanternist/eventstore/folds"
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/internal/tablename"
-	"github.com/lanternist/lanternist/views/starter"
+	"github.com/lanternist/lanternist/views"
 )
 
 // Secrets decides which columns no event may have: those that look like secrets and are not reviewed.
@@ -29,7 +29,7 @@ func (l Secrets) IsWhole(s *row.Schema) bool {
 
 // Has reports whether a column is a secret. versions are the definitions of its table, and each of its names counts.
 func (l Secrets) Has(c *row.Column, versions []*row.Schema) bool {
-	return starter.WasSecret(c, versions) && !slices.ContainsFunc(versions, func(s *row.Schema) bool {
+	return views.WasSecret(c, versions) && !slices.ContainsFunc(versions, func(s *row.Schema) bool {
 		at, _ := s.Locate(c)
 		return l.IsWhole(s) || at >= 0 && l.reviewed.Has(s, s.Columns[at].Name)
 	})
@@ -53,7 +53,7 @@ func (l Secrets) Mark(list []*row.Schema, versions ...*row.Schema) (marked []*ro
 // SecretKey returns a column of a table's key that looks like a secret and is not in the list, or "".
 func (l Columns) SecretKey(s *row.Schema) string {
 	for _, at := range s.Key {
-		if c := s.Columns[at]; s.Namespace != "lanternist" && starter.IsSecret(s, c) && !l.Has(s, c.Name) {
+		if c := s.Columns[at]; s.Namespace != "lanternist" && views.IsSecret(s, c) && !l.Has(s, c.Name) {
 			return c.Name
 		}
 	}
@@ -66,7 +66,7 @@ func (f family) secretWarnings(excluded, reviewed Columns) (warnings []Warning) 
 		siblings := f.where(func(s *row.Schema) bool { return excluded.Has(s, column) })
 		found := f.where(func(s *row.Schema) bool {
 			at := s.Column(column)
-			return at >= 0 && (len(siblings) > 0 || slices.Contains(s.Key, at) && starter.IsSecret(s, s.Columns[at])) && !reviewed.Has(s, column) && !excluded.Has(s, column)
+			return at >= 0 && (len(siblings) > 0 || slices.Contains(s.Key, at) && views.IsSecret(s, s.Columns[at])) && !reviewed.Has(s, column) && !excluded.Has(s, column)
 		})
 		if len(found) == 0 {
 			continue

@@ -17,7 +17,7 @@ import (
 	"github.com/lanternist/lanternist/internal/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/store/deadletter"
-	"github.com/lanternist/lanternist/views/starter"
+	"github.com/lanternist/lanternist/views"
 )
 
 // These keys record which columns have been removed from the dead letters of events.
@@ -96,10 +96,10 @@ func (l *columnList) apply(s *row.Schema, registry *schemas.Registry) *reading {
 		} else if l.secrets.Has(c, versions) {
 			r.secrets = append(r.secrets, c.Name)
 		}
-		if c.Unused() && starter.IsSecret(s, *c) {
+		if c.Unused() && views.IsSecret(s, *c) {
 			continue
 		}
-		if c.Withheld = excluded || now.Unused() && starter.WasSecret(now, versions); c.Withheld {
+		if c.Withheld = excluded || now.Unused() && views.WasSecret(now, versions); c.Withheld {
 			c.Switches, c.Missing = c.Switches|1, nil
 		}
 	}

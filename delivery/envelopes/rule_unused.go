@@ -10,7 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/row"
-	"github.com/lanternist/lanternist/views/starter"
+	"github.com/lanternist/lanternist/views"
 )
 
 // columnTest is a part of an expression that depends on a column without reading it: has(after.x), or 'x' in changed.
@@ -40,7 +40,7 @@ func checkStored(value any, column string) error {
 	for i := 0; ok && i < len(r.schema.Columns); i++ {
 		c := &r.schema.Columns[i]
 		lacks := c.Switches > 0 && (c.Unused() || r.values[i].Kind == row.Unchanged)
-		if lacks && (column == c.Name || column == "" && !c.Withheld && !c.Secret && !starter.IsSecret(r.schema, *c)) {
+		if lacks && (column == c.Name || column == "" && !c.Withheld && !c.Secret && !views.IsSecret(r.schema, *c)) {
 			return fmt.Errorf("column %s is not known: it was unused before this change", c.Name)
 		}
 	}

@@ -31,7 +31,7 @@ var (
 func CentralTables(schemas []*row.Schema, keys []views.ForeignKey) (central, others []*row.Schema) {
 	g := newGuesser(schemas, keys, Options{})
 	ranked := slices.DeleteFunc(slices.Clone(schemas), func(s *row.Schema) bool {
-		return len(s.Key) == 0 || historyTable.MatchString(joinedWords(s.Name)) ||
+		return len(s.Key) == 0 || historyTable.MatchString(views.JoinedWords(s.Name)) ||
 			slices.ContainsFunc(g.outgoing[s.QualifiedName()], func(fk views.ForeignKey) bool {
 				return g.byName[fk.RefTable] != nil && isPart(s, g.byName[fk.RefTable])
 			})
@@ -65,7 +65,7 @@ func (g *guesser) weight(s *row.Schema) int {
 		referring[fk.Table] = true
 	}
 	weight := len(referring) * min(len(s.Columns), columnsMax)
-	if subjectTable.MatchString(joinedWords(s.Name)) {
+	if subjectTable.MatchString(views.JoinedWords(s.Name)) {
 		weight *= 2
 	}
 	return weight
@@ -74,17 +74,17 @@ func (g *guesser) weight(s *row.Schema) int {
 // isPart reports whether readers expect the rows of child in the document of parent: the stock, prices and variants of
 // a product, and the lines of an order.
 func isPart(child, parent *row.Schema) bool {
-	c, p := joinedWords(child.Name), joinedWords(parent.Name)
+	c, p := views.JoinedWords(child.Name), views.JoinedWords(parent.Name)
 	return child != parent && (stockTable.MatchString(c) && productTable.MatchString(p) || lineTable.MatchString(c) && orderTable.MatchString(p))
 }
 
 // isNamedAfter reports whether the name of child begins with that of parent, as product_images does with products.
 func isNamedAfter(child, parent *row.Schema) bool {
-	stem := nameWords(parent.Name)
+	stem := views.NameWords(parent.Name)
 	if len(stem) == 2 && strings.TrimSuffix(stem[0], "s") == stem[1] {
 		stem = stem[1:] // in Django's order_order, the first word is the name of the application
 	}
-	return strings.HasPrefix(joinedWords(child.Name), strings.TrimSuffix(strings.Join(stem, ""), "s"))
+	return strings.HasPrefix(views.JoinedWords(child.Name), strings.TrimSuffix(strings.Join(stem, ""), "s"))
 }
 
 // bestLists returns the few tables whose rows the view of a central table lists: its parts, then the tables that are
@@ -99,7 +99,7 @@ func (g *guesser) bestLists(root *row.Schema) []*row.Schema {
 		}
 		switch {
 		case isPart(child, root):
-		case slices.Contains(g.options.Roots, child), historyTable.MatchString(joinedWords(child.Name)):
+		case slices.Contains(g.options.Roots, child), historyTable.MatchString(views.JoinedWords(child.Name)):
 			continue
 		case isNamedAfter(child, root):
 			ranks[child] = 1

@@ -23,35 +23,27 @@ var inputTable = regexp.MustCompile(`(submission|[ie]nquir(y|ie)|feedback|compla
 
 // isVisitorInput reports whether a table has what visitors have submitted. Its texts can have any personal data.
 func isVisitorInput(s *row.Schema) bool {
-	return inputTable.MatchString(joinedWords(s.Name)) ||
-		hasColumn(s, "formdata", "formvalues", "submitteddata", "submissiondata", "posteddata", "submissionid")
+	return inputTable.MatchString(views.JoinedWords(s.Name)) ||
+		views.HasColumnNamed(s, "formdata", "formvalues", "submitteddata", "submissiondata", "posteddata", "submissionid")
 }
 
 // editorColumn matches the words of a column that records who maintains a row. Such a row is not about that person.
 var editorColumn = regexp.MustCompile(`\b(by|creator|editor|modifier|updater|manager)( id)?$`)
 
 // spacedWords returns the words of a name in lower case, separated by blanks.
-func spacedWords(name string) string { return strings.Join(nameWords(name), " ") }
-
-// joinedWords returns a name in lower case without separators. Some frameworks write the names of tables that way.
-func joinedWords(name string) string { return strings.Join(nameWords(name), "") }
+func spacedWords(name string) string { return strings.Join(views.NameWords(name), " ") }
 
 // isPersonal reports whether the name of a column indicates personal data, such as an address.
 func isPersonal(c row.Column) bool {
 	return c.Type.Class != row.Bool && personalName.MatchString(spacedWords(c.Name))
 }
 
-// hasColumn reports whether the table has a column whose name, without separators, is one of names.
-func hasColumn(s *row.Schema, names ...string) bool {
-	return slices.ContainsFunc(s.Columns, func(c row.Column) bool { return slices.Contains(names, joinedWords(c.Name)) })
-}
-
 // isPerson reports whether the rows of a table are people, by its name or because they can log in. The table need not
 // be captured.
 func (g *guesser) isPerson(table string) bool {
 	s := g.byName[table]
-	return personTable.MatchString(joinedWords(table)) || s != nil && hasColumn(s, "email", "username", "login") &&
-		hasColumn(s, "password", "passwordhash", "passworddigest", "encryptedpassword", "hashedpassword")
+	return personTable.MatchString(views.JoinedWords(table)) || s != nil && views.HasColumnNamed(s, "email", "username", "login") &&
+		views.HasColumnNamed(s, "password", "passwordhash", "passworddigest", "encryptedpassword", "hashedpassword")
 }
 
 // isAboutPeople reports whether a list of the rows that reference a root by fk would show personal data. The rows have

@@ -44,12 +44,12 @@ func Unsuitable(s *row.Schema) string {
 		return "it belongs to a migration tool"
 	}
 	isLogin := sessionTable.MatchString(s.Name) &&
-		hasColumn(s, "sess", "data", "sessiondata", "payload", "token", "sessiontoken", "useragent", "expire", "expires", "expiresat")
+		views.HasColumnNamed(s, "sess", "data", "sessiondata", "payload", "token", "sessiontoken", "useragent", "expire", "expires", "expiresat")
 	if isLogin || frameworkTable.MatchString(s.Name) {
 		return "it is bookkeeping of a framework"
 	}
 	for _, i := range s.Key {
-		if IsSecret(s, s.Columns[i]) {
+		if views.IsSecret(s, s.Columns[i]) {
 			return "its key, " + s.Columns[i].Name + ", may hold a secret, and would be the id of its documents"
 		}
 	}
@@ -61,7 +61,7 @@ func Unsuitable(s *row.Schema) string {
 func SecretColumns(s *row.Schema) []string {
 	var names []string
 	for i, c := range s.Columns {
-		if !slices.Contains(s.Key, i) && IsSecret(s, c) {
+		if !slices.Contains(s.Key, i) && views.IsSecret(s, c) {
 			names = append(names, c.Name)
 		}
 	}

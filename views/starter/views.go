@@ -226,7 +226,7 @@ func (g *guesser) column(indent int, s *row.Schema, at int, taken map[string]boo
 	}
 	switch {
 	case isKey:
-	case IsSecret(s, c):
+	case views.IsSecret(s, c):
 		g.line(indent, "# %s      # may hold a secret", text)
 		return false
 	case indent == inList && isPersonal(c):
@@ -280,7 +280,7 @@ func (g *guesser) whyNotJoined(indent int, target *row.Schema) string {
 	switch {
 	case len(target.Heirs) > 0:
 		return whyInherited
-	case person && indent == inList, g.lean && !person && hasColumn(target, "firstname", "lastname"):
+	case person && indent == inList, g.lean && !person && views.HasColumnNamed(target, "firstname", "lastname"):
 		return "personal data"
 	case g.lean && !slices.ContainsFunc(target.Columns, isNaming):
 		return "optional"
@@ -398,7 +398,7 @@ func briefFields(s *row.Schema, columns []row.Column, without []string) string {
 	for _, c := range columns {
 		switch {
 		case len(names) == starterColumns, slices.Contains(without, c.Name), strings.Contains(c.Name, "."):
-		case HoldsFile(s, c), c.Type.Class == row.JSON, IsSecret(s, c):
+		case HoldsFile(s, c), c.Type.Class == row.JSON, views.IsSecret(s, c):
 		default:
 			names = append(names, yamlWord(c.Name)+": ")
 		}

@@ -1,4 +1,4 @@
-package starter
+package views
 
 import (
 	"regexp"
@@ -43,7 +43,7 @@ var contentWords = []string{"key", "value", "hash", "sha256", "digest", "code", 
 // IsSecret reports whether the name of a column indicates that it holds a credential, such as a password, a token or a
 // private key, or a personal number. Columns that are only about one, such as password_changed_at and token_count, do not hold any.
 func IsSecret(s *row.Schema, c row.Column) bool {
-	words := nameWords(c.Name)
+	words := NameWords(c.Name)
 	if len(words) == 0 || !canHoldSecret(c.Type.Class, words) {
 		return false
 	}
@@ -51,18 +51,18 @@ func IsSecret(s *row.Schema, c row.Column) bool {
 		name := strings.Join(words, " ")
 		return name == "secret id" || !aboutSecret.MatchString(name)
 	}
-	switch joinedWords(c.Name) {
+	switch JoinedWords(c.Name) {
 	case "key": // in a row that belongs to a person, a key usually opens a link without a login
-		if hasColumn(s, "email", "userid", "ownerid") && !hasColumn(s, "value") {
+		if HasColumnNamed(s, "email", "userid", "ownerid") && !HasColumnNamed(s, "value") {
 			return true
 		}
 	case "url":
-		return strings.Contains(joinedWords(s.Name), "webhook")
+		return strings.Contains(JoinedWords(s.Name), "webhook")
 	case "number":
-		return cardTable.MatchString(joinedWords(s.Name))
+		return cardTable.MatchString(JoinedWords(s.Name))
 	}
 	isContent := len(words) == 1 && slices.Contains(contentWords, words[0]) || words[len(words)-1] == "hash"
-	return isContent && isSecretName(nameWords(s.Name))
+	return isContent && isSecretName(NameWords(s.Name))
 }
 
 // WasSecret reports whether a column IsSecret in one of the definitions of its table. So a rename exposes nothing.
@@ -92,9 +92,9 @@ func isSecretName(words []string) bool {
 	return slices.ContainsFunc(words, secretWord.MatchString) || secretPair.MatchString(name) || personalNumber.MatchString(name)
 }
 
-// nameWords splits a name into its words, in lower case: "two_factor_secret", "twoFactorSecret" and "TwoFactorSECRET"
+// NameWords splits a name into its words, in lower case: "two_factor_secret", "twoFactorSecret" and "TwoFactorSECRET"
 // have three, "APIKey" has two.
-func nameWords(name string) []string {
+func NameWords(name string) []string {
 	var words []string
 	var word []rune
 	end := func() {
@@ -119,4 +119,12 @@ func nameWords(name string) []string {
 	}
 	end()
 	return words
+}
+
+// JoinedWords returns a name in lower case without separators. Some frameworks write the names of tables that way.
+func JoinedWords(name string) string { return strings.Join(NameWords(name), "") }
+
+// HasColumnNamed reports whether the table has a column whose name, without separators, is one of names.
+func HasColumnNamed(s *row.Schema, names ...string) bool {
+	return slices.ContainsFunc(s.Columns, func(c row.Column) bool { return slices.Contains(names, JoinedWords(c.Name)) })
 }
