@@ -34,6 +34,7 @@ type program struct {
 	program *expr.Program
 	cheap   *expr.Program // the same with cheapCostLimit; only for the expressions of a reduction that use row alone
 	usesDoc bool
+	secret  string // a column that it reads and that looks like a secret, or ""
 	celType *cel.Type
 	typ     row.Type    // of the result, or of the elements when it is a list
 	column  *columnPath // set if the field keeps the type and the text of a column
@@ -51,7 +52,16 @@ func (c *compiler) program(o *object, def *exprDef, withDoc bool) *program {
 		c.failf(def.line, "CEL: %s is used as a whole; name one of its fields, as in %s.id", name, name)
 		return nil
 	}
-	ast.PreOrderVisit(p.program.Tree(), ast.NewExprVisitor(func(e ast.Expr) { p.usesDoc = p.usesDoc || e.AsIdent() == "doc" }))
+	ast.PreOrderVisit(p.program.Tree(), ast.NewExprVisitor(func(e ast.Expr) {
+		p.usesDoc = p.usesDoc || e.AsIdent() == "doc"
+		column := row.Column{Name: e.AsSelect().FieldName(), Type: row.Type{Class: row.String}} // or a member of a join
+		if at := o.schema.Column(column.Name); at >= 0 {
+			column = o.schema.Columns[at]
+		}
+		if IsSecret(o.schema, column) {
+			p.secret = column.Name
+		}
+	}))
 	return p
 }
 
@@ -249,6 +259,9 @@ func (p *program) failure(ctx context.Context, err error) error {
 	}
 	if stopped := ctx.Err(); stopped != nil {
 		return stopped
+	}
+	if p.secret != "" { // the error may quote its value
+		return fmt.Errorf("%w: %s: %s: the cause is not shown, because %s looks like a secret", ErrEvaluate, p.place, p.what, p.secret)
 	}
 	return fmt.Errorf("%w: %s: %s: %w", ErrEvaluate, p.place, p.what, err)
 }

@@ -1,6 +1,8 @@
 package views
 
 import (
+	"errors"
+	"strings"
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/row"
@@ -68,6 +70,19 @@ func TestIsSecret(t *testing.T) {
 	} {
 		if got := column(c.table, c.name, c.typ); got != c.want {
 			t.Errorf("%s.%s of type %s is a secret: %t, want %t", c.table, c.name, c.typ, got, c.want)
+		}
+	}
+}
+
+func TestErrorOfAnExpressionQuotesNoSecret(t *testing.T) {
+	for field, quoted := range map[string]bool{"api_key": false, "title": true} {
+		v := compileView(t, `{view: v, from: orders, search: , fields: {
+			c: {one: customers, on: {id: customer_id}, hidden: true, fields: {`+field+`: {column: name}}}, e: {cel: "timestamp(doc.c.`+field+`)"}}}`)
+		s := openShop(t, v).snapshot()
+		defer s.Close()
+		_, err := v.Composer().Compose(s, []byte(textKey("10")))
+		if !errors.Is(err, ErrEvaluate) || strings.Contains(err.Error(), "Ada") != quoted {
+			t.Errorf("%s: %v, want the value quoted: %t", field, err, quoted)
 		}
 	}
 }
