@@ -29,7 +29,7 @@ type Offline struct {
 	Config  *config.Config
 	Log     *slog.Logger
 	Version string // of the program
-	// Use sends requests to the handler. Its context also ends if a part that runs beside it fails.
+	// Use sends requests to the handler. Offline cancels its context if the archiver or the daemon fails.
 	Use func(context.Context, http.Handler) error
 }
 
@@ -45,7 +45,7 @@ func (o Offline) ReadLetters(ctx context.Context) error {
 	})
 }
 
-// DiscardLetters serves the dead letters as their only writer.
+// DiscardLetters serves the dead letters for discarding. No other process may write them meanwhile.
 func (o Offline) DiscardLetters(ctx context.Context) error {
 	if o.Config.Journal.OnNATS() && !stores.HasBackend(o.Config) {
 		return errors.New("no daemon answers here, and one elsewhere may be using the same bucket; ask it, or start it: lanternist run")

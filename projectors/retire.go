@@ -32,7 +32,7 @@ func RetireIf(ctx context.Context, r *Runner, matches func(sink.Info) bool) erro
 	return r.changeFollowed(ctx, func(ctx context.Context) error { return r.retire(ctx, matches, nil) })
 }
 
-// changeFollowed runs the only change of the generations. Its context ends when the live one is no longer followed.
+// changeFollowed calls change unless another change runs. It cancels change when the runner stops following.
 func (r *Runner) changeFollowed(ctx context.Context, change func(context.Context) error) error {
 	if !r.changing.CompareAndSwap(false, true) {
 		return ErrRebuilding

@@ -13,8 +13,8 @@ import (
 	"github.com/lanternist/lanternist/internal/backoff"
 )
 
-// withAPI calls do with the client of the running daemon. If there is none, it calls do again, with a client of the
-// routes that serve provides in this process. So do must print nothing before its first request is answered.
+// withAPI sends the requests of do to the daemon. If no daemon runs, serve opens the stores, and this process answers
+// the requests. Because do is then called twice, it must print nothing until its first request succeeds.
 func (a *app) withAPI(cfg *config.Config, client *remote.Client, serve func(daemon.Offline, context.Context) error, do func(context.Context, *remote.Client) error) error {
 	if err := do(a.ctx, client); !errors.Is(err, remote.ErrNoDaemon) {
 		return err

@@ -67,8 +67,8 @@ func (e expression) uses(setting string) (uses ColumnUses) {
 	return uses
 }
 
-// bindColumns returns the bindings that follow was, for a declaration with some text that reads a table. applied is that
-// of History.Next.
+// bindColumns updates the bindings was for a rule or outbox that reads table. text is its declaration. History.Next
+// describes applied.
 func (cfg *Config) bindColumns(was Bindings, text, table string, uses ColumnUses, applied []*row.Schema) Bindings {
 	digest := fmt.Sprintf("%x", sha256.Sum256([]byte(text)))
 	if applied == nil && digest == was.File || cfg.Tables == nil || cfg.Versions == nil {

@@ -107,7 +107,7 @@ func (h History) Next(cfg Config, at time.Time, applied []*row.Schema) (next His
 	return next, nil
 }
 
-// bindRule returns r with the bindings that follow those of its predecessor.
+// bindRule returns the stored form of r. It derives the bindings from those of the predecessor was.
 func (cfg *Config) bindRule(r *Rule, was storedRule, applied []*row.Schema) storedRule {
 	now := storedRule{r.text(), map[string]Bindings{}}
 	now.Bindings["on"] = cfg.bindColumns(was.Bindings["on"], now.Text, r.Table, r.uses(), applied)
@@ -117,7 +117,7 @@ func (cfg *Config) bindRule(r *Rule, was storedRule, applied []*row.Schema) stor
 	return now
 }
 
-// bindOutboxes returns the bindings of outboxes that follow was, by table.
+// bindOutboxes returns the updated bindings of each outbox, by table. was has the previous ones.
 func (cfg *Config) bindOutboxes(all []Outbox, was map[string]Bindings, applied []*row.Schema) map[string]Bindings {
 	now := map[string]Bindings{}
 	for _, o := range all {

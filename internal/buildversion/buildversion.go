@@ -50,7 +50,7 @@ func Current() string {
 	return declared
 }
 
-// commitOf returns the commit of a build in a clone. go install records it only in a pseudo-version.
+// commitOf returns the commit of a build. Go records it in the settings, or for go install in the pseudo-version.
 func commitOf(info *debug.BuildInfo) (_ Commit, found bool) {
 	recorded := map[string]string{}
 	for _, s := range info.Settings {

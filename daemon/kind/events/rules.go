@@ -63,7 +63,7 @@ func DigestRules(cfg *config.Config) string {
 }
 
 // record stores which rules a configuration replaces. A failed apply leaves a harmless entry: the next call sees its rules
-// as replaced. applied is that of envelopes.History.Next.
+// as replaced. It passes applied to envelopes.History.Next.
 func (r *Rules) record(ctx context.Context, cfg *config.Config, applied []*row.Schema) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -138,7 +138,7 @@ func (l *viewLedger) compiled() (wanted, served *views.View) {
 	return l.host.State().CompiledView(l.view, sinks.Postgres)
 }
 
-// viewVersions has what decides whether a consumer fits a generation. Each pointer may be nil.
+// viewVersions holds the inputs of viewReader.check, which caches its result. Each pointer may be nil.
 type viewVersions struct {
 	cfg            *config.Config
 	file           *views.Definition // that the filter was applied with
